@@ -183,7 +183,8 @@ public final class Gateway implements AutoCloseable {
     /// @param listed the nodes that the partition's last commit lists; the others as in [KafkaAssignment]
     public KafkaAssignment newAssignment(long end, int maxInFlight, KafkaRecordHolders listed) {
         return shared.routes().get().nodes().getFirst().node() instanceof ClusterIngestNode node
-                ? new KafkaAssignment(end, maxInFlight, node.inherit(listed))
+                ? new KafkaAssignment(end, maxInFlight, node.inherit(listed),
+                        other -> shared.routes().get().table().nodes().contains(other.value()))
                 : new KafkaAssignment(Long.MAX_VALUE, maxInFlight, KafkaRecordHolders.ANY);
     }
 

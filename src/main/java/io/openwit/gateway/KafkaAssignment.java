@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /// One partition from its assignment to its revocation. It knows which ingest nodes may have its uncommitted records.
 /// Synchronised on itself.
@@ -20,6 +21,7 @@ public final class KafkaAssignment {
     static final Duration LISTED_AFTER_USE = Duration.ofSeconds(5);
 
     private final int maxInFlight;
+    private final Predicate<NodeId> takesRows;
 
     /// The nodes to which earlier readers may have sent the records before [#inheritedEnd].
     private final KafkaRecordHolders inherited;
@@ -49,10 +51,17 @@ public final class KafkaAssignment {
 
     /// @param end of the partition when it was assigned
     /// @param maxInFlight no reader sends a record that is this many offsets after an unsettled one
-    public KafkaAssignment(long end, int maxInFlight, KafkaRecordHolders inherited) {
+    /// @param takesRows whether a node is in the present routes
+    KafkaAssignment(long end, int maxInFlight, KafkaRecordHolders inherited, Predicate<NodeId> takesRows) {
+        this.takesRows = takesRows;
         inheritedEnd = end;
         this.maxInFlight = maxInFlight;
         this.inherited = inherited;
+    }
+
+    /// For routes that never change.
+    public KafkaAssignment(long end, int maxInFlight, KafkaRecordHolders inherited) {
+        this(end, maxInFlight, inherited, _ -> true);
     }
 
     // --- called by the source
@@ -63,9 +72,10 @@ public final class KafkaAssignment {
         return next < inheritedEnd ? own.union(inherited) : own;
     }
 
-    /// Takes the nodes off the list that have only records before `next`, and have not been used lately.
+    /// Takes the nodes off the list that have only records before `next`, and are idle or take no new rows.
     public synchronized void dropUnusedNodes(long next, long now) {
-        used.values().removeIf(use -> use.lastOffset < next && now - use.nanos >= LISTED_AFTER_USE.toNanos());
+        used.entrySet().removeIf(use -> use.getValue().lastOffset < next
+                && (now - use.getValue().nanos >= LISTED_AFTER_USE.toNanos() || !takesRows.test(use.getKey())));
     }
 
     /// The number for [#onCommitConfirmed]; empty if no batch waits for a commit. Call this before [#holders].

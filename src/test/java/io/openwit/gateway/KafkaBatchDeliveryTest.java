@@ -190,6 +190,19 @@ class KafkaBatchDeliveryTest {
         assertThat(assignment.holders(1)).isEqualTo(KafkaRecordHolders.NONE);
     }
 
+    @Test
+    void aNodeThatTakesNoMoreRowsLeavesTheListAsSoonAsItsRecordsAreCommitted() throws BodyRejectedException {
+        assignment = at.gateway.newAssignment(1, 8, KafkaRecordHolders.NONE);
+        deliver(Signal.LOGS);
+
+        at.routes = IngestNodeRoutes.lone("n2", node);
+
+        assignment.dropUnusedNodes(0, at.clocks.monotonicNanos());
+        assertThat(assignment.holders(0)).isEqualTo(listed("n1"));
+        assignment.dropUnusedNodes(1, at.clocks.monotonicNanos());
+        assertThat(assignment.holders(1)).isEqualTo(KafkaRecordHolders.NONE);
+    }
+
     /// The partition had one record when it was assigned.
     private static KafkaAssignment after(KafkaRecordHolders listed) {
         return new KafkaAssignment(1, 8, listed);

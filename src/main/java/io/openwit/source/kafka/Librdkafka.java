@@ -32,6 +32,7 @@ final class Librdkafka {
     static final int CONF_UNKNOWN = -2;
 
     static final int PARTITION_EOF = -191;
+    static final int UNKNOWN_PARTITION = -190;
     static final int TIMED_OUT = -185;
     static final int BAD_MESSAGE = -199;
     static final int INVALID_MESSAGE = 2;

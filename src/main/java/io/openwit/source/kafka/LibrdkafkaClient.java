@@ -468,11 +468,22 @@ final class LibrdkafkaClient implements KafkaClient {
     private List<Element> query(
             MemorySegment client, CFunction query, Collection<KafkaPartition> partitions, long offset, String what)
             throws KafkaFailure {
+        return query(client, query, partitions, offset, what, true);
+    }
+
+    private List<Element> query(MemorySegment client, CFunction query, Collection<KafkaPartition> partitions,
+            long offset, String what, boolean mayRefresh) throws KafkaFailure {
         if (partitions.isEmpty()) {
             return List.of();
         }
         try (LibrdkafkaPartitionList list = list(partitions, offset)) {
-            check((int) query.call(client, list.handle, ANSWER_LIMIT_MILLIS), what + " of " + partitions);
+            int error = (int) query.call(client, list.handle, ANSWER_LIMIT_MILLIS);
+            if (error == Librdkafka.UNKNOWN_PARTITION && mayRefresh) {
+                // The group's leader can assign a new partition before this member's next refresh of the metadata.
+                partitionCounts(Duration.ofMillis(ANSWER_LIMIT_MILLIS));
+                return query(client, query, partitions, offset, what, false);
+            }
+            check(error, what + " of " + partitions);
             List<Element> answers = list.elements();
             for (Element element : answers) {
                 check(element.error(), what + " of " + element.partition());

@@ -19,12 +19,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
 /// The source looks up the leaders and the offsets of its partitions, and some lookups fail.
 class KafkaMetadataTest extends KafkaSourceFixture {
+    @Test
+    void aPartitionThatIsNewerThanTheClientsMetadataHasItsOffsets() throws Exception {
+        broker.create(topic, 1);
+        properties = Map.of("topic.metadata.refresh.interval.ms", "600000");
+        KafkaPartition added = new KafkaPartition(topic, 1);
+        try (KafkaClient member = open(broker.address())) {
+            await().atMost(LIMIT).ignoreExceptions()
+                    .until(() -> !member.ranges(List.of(new KafkaPartition(topic, 0))).isEmpty());
+            broker.admin().createPartitions(Map.of(topic, NewPartitions.increaseTo(2))).all().get();
+            broker.send(topic, 1, List.of(SourceFixture.request(Signal.LOGS, 1)));
+
+            await().atMost(LIMIT).ignoreExceptions()
+                    .until(() -> member.ranges(List.of(added)), Map.of(added, new KafkaClient.Range(0, 1))::equals);
+        }
+    }
+
     @Test
     void addressesOfTwoClustersAreNamed() throws Exception {
         broker.create(topic, 1);
