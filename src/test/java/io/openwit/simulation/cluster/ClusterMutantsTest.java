@@ -30,7 +30,10 @@ class ClusterMutantsTest {
     private static final long FIRST_SEED = 24;
 
     /// Few runs have a batch that arrives after the next reader's claim. This one does.
-    private static final long LATE_BATCH_SEED = 106;
+    private static final long LATE_BATCH_SEED = 473;
+
+    /// In the run before this one, storage that ignores origins fails its query instead of answering twice.
+    private static final long TWO_ORIGINS_SEED = 26;
 
     /// A mistake counts as undetected after this many seeds.
     private static final int SEEDS = 40;
@@ -93,7 +96,8 @@ class ClusterMutantsTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void findsStorageThatIgnoresOrigins() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("storage.files.StoredBatchIndex", "hasWholeCopy", RETURN_FALSE));
+        assertFinds(Oracle.TWICE, TWO_ORIGINS_SEED,
+                changing("storage.files.StoredBatchIndex", "hasWholeCopy", RETURN_FALSE));
     }
 
     @Test
