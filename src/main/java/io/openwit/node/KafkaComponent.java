@@ -9,13 +9,13 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.KafkaConfigCheck;
 import io.openwit.gateway.Gateway;
-import io.openwit.source.kafka.KafkaClient;
-import io.openwit.source.kafka.KafkaClientOpener;
-import io.openwit.source.kafka.KafkaFailure;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.source.kafka.KafkaSource;
 import io.openwit.source.kafka.TopicIdFile;
 import io.openwit.source.kafka.TopicMapping;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -113,10 +113,11 @@ public final class KafkaComponent {
     private Reader join() throws CommandException {
         List<TopicMapping> topics = KafkaConfigCheck.topics(wiring.config());
         try {
+            KafkaClientOpener.Subscription subscription = TopicMapping.subscriptionOf(topics);
             Map<String, String> properties = KafkaClientOpener.withInstanceId(
-                    KafkaConfigCheck.properties(wiring.config()), wiring.directory().path(), topics);
+                    KafkaConfigCheck.properties(wiring.config()), wiring.directory().path(), subscription);
             Map<String, String> used = wantsShortSession ? KafkaClientOpener.withShortSession(properties) : properties;
-            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(used, topics);
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(used, subscription);
             KafkaSource source = new KafkaSource(
                     wiring.config(),
                     topics,

@@ -70,7 +70,7 @@ class EarlyCommitTest {
 
     private static ClassLoader committingEarly(ClassLoader parent) {
         ClassDesc offsets = ClassDesc.of("io.openwit.source.kafka.SettledOffsetTracker");
-        ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.PartitionProgress");
+        ClassDesc progress = ClassDesc.of("io.openwit.source.kafka.client.PartitionProgress");
         ClassDesc bits = ClassDesc.of("java.util.BitSet");
         return new MutantLoader(parent, "io.openwit.source.kafka.SettledOffsetTracker",
                 replacing("progress", code -> code.aload(0).getfield(offsets, "end", ConstantDescs.CD_long)

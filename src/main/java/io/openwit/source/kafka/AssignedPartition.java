@@ -1,5 +1,7 @@
 package io.openwit.source.kafka;
 
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

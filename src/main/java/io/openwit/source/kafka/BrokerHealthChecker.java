@@ -3,6 +3,8 @@ package io.openwit.source.kafka;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -122,7 +124,7 @@ final class BrokerHealthChecker {
         }
         if (!hasComparedClusters) {
             hasComparedClusters = true;
-            var _ = client.clusterIds().thenAccept(this::compareClusters);
+            var _ = client.queries().clusterIds().thenAccept(this::compareClusters);
         }
     }
 
@@ -169,7 +171,7 @@ final class BrokerHealthChecker {
             return;
         }
         Set<String> names = missing.stream().flatMap(rule -> rule.topic().stream()).collect(Collectors.toSet());
-        Set<String> hidden = client.unauthorizedTopics(names)
+        Set<String> hidden = client.queries().unauthorizedTopics(names)
                 .completeOnTimeout(Set.of(), CHECK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
         if (there.isEmpty()) {

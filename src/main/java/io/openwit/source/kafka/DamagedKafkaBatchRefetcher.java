@@ -3,7 +3,9 @@ package io.openwit.source.kafka;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaFailure;
 import java.time.Duration;
 import java.util.List;
 

@@ -3,6 +3,8 @@ package io.openwit.source.kafka;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.gateway.Gateway;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.KafkaRecord;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -17,6 +17,7 @@ import io.openwit.base.keys.YamlStructureReader;
 import io.openwit.base.keys.YamlValue;
 import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
+import io.openwit.source.kafka.client.KafkaClientOpener;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -3,21 +3,22 @@ package io.openwit.source.kafka;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.keys.ConfigValues;
 import io.openwit.base.model.Clocks;
-import io.openwit.base.model.Invariant;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.telemetry.ThreadLoopTimes.State;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.GatewaySettings;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.KafkaRecord;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the partitions that the group assigns to this node, and commits an offset only when its record is
@@ -33,8 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoCloseable {
     static final String SOURCE = "kafka";
 
-    private static final Logger LOG = Logger.getLogger(KafkaSource.class.getName());
-
     private static final Duration IDLE_POLL = Duration.ofMillis(100);
 
     /// The timeout of a poll while answers are awaited. It is short, because answers are handled only between polls.
@@ -48,12 +47,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     /// Fewer bytes than this in [#LINGER] count as low traffic.
     private static final int LOW_TRAFFIC_BYTES = 256 << 10;
-
-    /// Limits the wait for the records in flight when the node stops or loses partitions.
-    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
-
-    /// Limits the wait for dead letters in a rebalance, because the whole group waits for it.
-    private static final Duration DEAD_LETTER_FLUSH_TIMEOUT = Duration.ofSeconds(2);
 
     /// Records may use a third of the gateway's buffer for requests, because the other sources need the rest.
     static final int BUFFER_DIVISOR = 3;
@@ -72,6 +65,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private final FetchLimiter limiter;
     private final RunSubmitter runs;
     private final OffsetCommitter commits;
+    private final PartitionHandover handover;
     private final RecreatedTopicRestarter recreatedTopics;
     private final TopicMetadataRefresher metadata;
     private final StalledPartitionWatch stalledPartitions;
@@ -86,10 +80,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private boolean isCollecting;
 
     private long collectingSinceNanos;
-
-    /// An invariant that broke in a rebalance. The next step throws it, because [#onPartitionsRevoked] runs inside
-    /// the client, and an error cannot pass through librdkafka's native code.
-    private Invariant.@Nullable Broken broken;
 
     /// Whether partitions were assigned or revoked during this poll.
     private boolean rebalanced;
@@ -131,6 +121,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         runs = new RunSubmitter(gateway, partitions, limiter, rejectedRecords, clocks, telemetry.metrics());
         lingerNanos = Math.min(LINGER.toMillis(), keys.get(GatewaySettings.BATCH_TIMEOUT_MS)) * 1_000_000;
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
+        handover = new PartitionHandover(
+                partitions, startOffsets, runs, rejectedRecords, commits, clocks, () -> poll(IDLE_POLL));
         nextStatusNanos = clocks.monotonicNanos();
         recreatedTopics = new RecreatedTopicRestarter(client, partitions, knownTopics, lost, nextStatusNanos);
         stalledPartitions = new StalledPartitionWatch(client, partitions, metadata, telemetry);
@@ -156,7 +148,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
 
     @Override
     public boolean step() {
-        throwIfBroken();
+        handover.throwIfBroken();
         long now = clocks.monotonicNanos();
         try {
             // Polls first, and even if everything else fails: the group removes a member that does not poll.
@@ -184,12 +176,6 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             publishStatus(now);
         }
         return true;
-    }
-
-    private void throwIfBroken() {
-        if (broken != null) {
-            throw broken;
-        }
     }
 
     private void pollAndSubmit(long now) throws KafkaFailure {
@@ -323,7 +309,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
         state.finish();
         partitions.unplace(state.partition(), state.progress(), true);
-        commitRemoved(List.of(state), false);
+        handover.commitRemoved(List.of(state), false);
     }
 
     @Override
@@ -350,64 +336,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     @Override
     public void onPartitionsRevoked(Collection<KafkaPartition> revoked, boolean lost) {
         rebalanced = true;
-        List<PartitionReadState> states = revoked.stream().map(partitions::find).filter(Objects::nonNull).toList();
-        try {
-            // The next owner may have another WAL, so it must not read a record that this node is still storing.
-            drain(states, lost ? Duration.ZERO : DRAIN_TIMEOUT, false);
-            rejectedRecords.flush(DEAD_LETTER_FLUSH_TIMEOUT);
-        } finally {
-            revoked.forEach(partitions::revoke); // the client gives them up even if this call fails
-        }
-        states.forEach(startOffsets::rememberUnread);
-        LOG.log(Level.INFO, "partitions revoked: {0}", revoked);
-        if (lost) {
-            LOG.log(Level.WARNING, "partitions lost, so their uncommitted records are read again: {0}", revoked);
-            return;
-        }
-        commitRemoved(states, true);
-        commits.postpone();
-    }
-
-    private void commitRemoved(List<PartitionReadState> states, boolean wait) {
-        try {
-            commits.commit(states, wait);
-        } catch (KafkaFailure e) {
-            LOG.log(
-                    Level.WARNING,
-                    "offsets not committed, so records may be read again: partitions={0}: {1}",
-                    new Object[] {states.stream().map(PartitionReadState::partition).toList(), e.getMessage()});
-        } catch (Invariant.Broken e) {
-            broken = e;
-        }
-    }
-
-    /// Waits for the last answers of partitions that this node gives up.
-    ///
-    /// @param mayPoll false within a poll. In a rebalance, the group refuses commits until this thread polls again
-    private void drain(List<PartitionReadState> states, Duration limit, boolean mayPoll) {
-        states.forEach(state -> state.assignment().beginEnd());
-        runs.awaitAnswers(states, limit, () -> {
-            try {
-                Set<PartitionReadState> failed = commits.commitAwaited(partitions.all());
-                if (!failed.isEmpty() && !(mayPoll && tryPoll())) {
-                    failed.stream().filter(states::contains).forEach(state -> state.assignment().revoke());
-                }
-            } catch (Invariant.Broken e) {
-                broken = e;
-                runs.abandonAnswers();
-            }
-        });
-        states.forEach(PartitionReadState::finish);
-    }
-
-    private boolean tryPoll() {
-        try {
-            poll(IDLE_POLL);
-            return true;
-        } catch (KafkaFailure e) {
-            LOG.log(Level.WARNING, "the last records are not sent, and will be read again: {0}", e.getMessage());
-            return false;
-        }
+        handover.revoke(revoked, lost);
     }
 
     @Override
@@ -457,36 +386,12 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     /// the gateway is closed.
     @Override
     public void close() {
-        long end = clocks.monotonicNanos() + DRAIN_TIMEOUT.toNanos();
-        partitions.pauseAll(DRAIN_TIMEOUT, "the node is stopping");
         try {
-            drain(partitions.all(), DRAIN_TIMEOUT, true);
-            rejectedRecords.flush(Duration.ofNanos(Math.max(0, end - clocks.monotonicNanos())));
-            throwIfBroken();
-            commitLast(end);
-        } catch (KafkaFailure e) {
-            LOG.log(Level.WARNING, "the last records are not committed, and will be read again: {0}", e.getMessage());
+            handover.revokeAll();
         } finally {
-            // The partitions are removed first, so that [#onPartitionsRevoked] does not commit them a second time.
-            List.copyOf(partitions.assigned()).forEach(partition -> partitions.revoke(partition.id()));
             runs.close();
             stalledPartitions.close();
             client.close();
-        }
-    }
-
-    /// The group refuses commits during a rebalance, which ends only if this member polls.
-    private void commitLast(long endNanos) throws KafkaFailure {
-        while (true) {
-            try {
-                commits.commit(partitions.all(), true);
-                return;
-            } catch (KafkaFailure e) {
-                if (!e.isRebalance() || clocks.monotonicNanos() - endNanos >= 0) {
-                    throw e;
-                }
-                poll(IDLE_POLL);
-            }
         }
     }
 }

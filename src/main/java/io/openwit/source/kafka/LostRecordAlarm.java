@@ -2,7 +2,8 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaPartition;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.logging.Level;

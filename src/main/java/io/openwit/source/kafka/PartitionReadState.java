@@ -2,10 +2,13 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.model.Invariant;
 import io.openwit.gateway.KafkaAssignment;
-import io.openwit.source.kafka.KafkaClient.Range;
-import io.openwit.source.kafka.KafkaClient.TopicId;
-import io.openwit.source.kafka.PartitionProgress.LastRecord;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.KafkaRecord;
+import io.openwit.source.kafka.client.PartitionProgress;
+import io.openwit.source.kafka.client.PartitionProgress.LastRecord;
 import java.time.Instant;
 import java.util.BitSet;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package io.openwit.source.kafka;
 
 import io.openwit.base.model.TenantId;
+import io.openwit.source.kafka.client.KafkaPartition;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -4,8 +4,12 @@ import static java.util.stream.Collectors.toSet;
 
 import io.openwit.source.kafka.AssignedPartition.Ignored;
 import io.openwit.source.kafka.AssignedPartition.Unplaced;
-import io.openwit.source.kafka.KafkaClient.Range;
-import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +65,8 @@ final class RecreatedTopicRestarter {
             PartitionReadState state = partition.state();
             partition.topicIds().onQuery(state == null ? null : state.unsettledRange().orElse(null));
         }
-        answer = client.topicIds(partitions.assigned().stream().map(each -> each.id().topic()).collect(toSet()));
+        answer = client.queries()
+                .topicIds(partitions.assigned().stream().map(each -> each.id().topic()).collect(toSet()));
     }
 
     /// Reports the topics that were recreated while the node was down, unless the group has committed the new id. In

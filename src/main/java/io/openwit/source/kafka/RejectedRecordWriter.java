@@ -7,6 +7,8 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.Gateway;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.KafkaRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;

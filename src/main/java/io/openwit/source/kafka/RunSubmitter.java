@@ -16,6 +16,7 @@ import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
 import io.openwit.source.RequestBodyCompression;
+import io.openwit.source.kafka.client.KafkaRecord;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;

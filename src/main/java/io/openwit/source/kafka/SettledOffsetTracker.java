@@ -1,5 +1,6 @@
 package io.openwit.source.kafka;
 
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.util.BitSet;
 
 /// The state of the records of one partition. Records are settled in any order, but the committed offset moves only up

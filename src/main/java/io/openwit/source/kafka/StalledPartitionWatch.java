@@ -2,6 +2,8 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaPartition;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -11,7 +11,11 @@ import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.KafkaAssignment;
 import io.openwit.source.kafka.AssignedPartition.Unplaced;
-import io.openwit.source.kafka.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -168,7 +172,7 @@ final class StartOffsetChooser {
         Map<KafkaPartition, PartitionProgress> asked =
                 Map.copyOf(Maps.filterValues(suspects, each -> each.lastRecord() != null && each.topic() != null));
         try {
-            return asked.isEmpty() ? Map.of() : client.truncations(asked);
+            return asked.isEmpty() ? Map.of() : client.queries().truncations(asked);
         } catch (KafkaFailure e) {
             if (!isLastTry) {
                 throw e;

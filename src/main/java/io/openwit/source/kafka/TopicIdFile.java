@@ -3,7 +3,7 @@ package io.openwit.source.kafka;
 import io.openwit.base.disk.ChecksummedTextFormat;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
-import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;

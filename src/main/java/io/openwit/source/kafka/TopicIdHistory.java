@@ -1,7 +1,7 @@
 package io.openwit.source.kafka;
 
-import io.openwit.source.kafka.KafkaClient.Range;
-import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

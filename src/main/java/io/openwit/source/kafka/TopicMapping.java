@@ -8,12 +8,15 @@ import io.openwit.base.model.TenantId;
 import io.openwit.gateway.ExportRequest;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaRecord;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Tells which topics are read, what their records hold, and to which tenant they belong.
@@ -130,6 +133,11 @@ public final class TopicMapping {
                 .replace(SIGNAL, signals)
                 .replace(TENANT, tenants.formatted(firstOfTenant))
                 .replace(SERVICE, services.formatted(first, CHARACTER));
+    }
+
+    public static KafkaClientOpener.Subscription subscriptionOf(List<TopicMapping> rules) {
+        String pattern = rules.stream().map(TopicMapping::subscription).collect(Collectors.joining("|", "^(", ")$"));
+        return new KafkaClientOpener.Subscription(pattern, rules.toString());
     }
 
     /// The topics as a POSIX extended regular expression, for the client's subscription. Its groups have no names.

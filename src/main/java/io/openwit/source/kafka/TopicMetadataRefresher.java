@@ -2,6 +2,9 @@ package io.openwit.source.kafka;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.openwit.source.kafka.client.BrokerTopicMetadata;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaPartition;
 import java.util.Collection;
 import java.util.Map;
 import java.util.OptionalLong;

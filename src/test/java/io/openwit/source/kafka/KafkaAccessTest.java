@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.Signal;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaFailure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +29,8 @@ class KafkaAccessTest extends KafkaSourceFixture {
         needClient(client);
 
         assertThatThrownBy(() -> client.open(
-                Map.of("bootstrap.servers", broker.address(), "group.id", "g", "no.such.thing", "1"), rules()))
+                Map.of("bootstrap.servers", broker.address(), "group.id", "g", "no.such.thing", "1"),
+                TopicMapping.subscriptionOf(rules())))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("no.such.thing")
                 .hasMessageContaining("librdkafka")

@@ -11,6 +11,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

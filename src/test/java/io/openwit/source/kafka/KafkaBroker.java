@@ -4,6 +4,7 @@ import com.google.common.io.MoreFiles;
 import com.google.common.util.concurrent.Futures;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.pipeline.Certificate;
+import io.openwit.source.kafka.client.KafkaClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -9,6 +9,10 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.Librdkafka;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -29,7 +33,8 @@ class KafkaBrokerOutageTest extends KafkaSourceFixture {
     /// 150, 20 and 150 new ones before the source polls again.
     @Test
     void recordsThatReplaceALostEndAreReadAndTheLossIsNamed() throws Exception {
-        assumeTrue(client == KafkaClientOpener.JAVA || new Librdkafka().knowsEpochs(), "librdkafka is older than 2.1");
+        assumeTrue(client == KafkaClientOpener.JAVA || Librdkafka.load().knowsEpochs(),
+                "librdkafka is older than 2.1");
         broker.create(topic, 3);
         for (int i = 0; i < 6; i++) {
             broker.sendTogether(topic, i % 3, Collections.nCopies(100, SourceFixture.request(Signal.LOGS, 1)));

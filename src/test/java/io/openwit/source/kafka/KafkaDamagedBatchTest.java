@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.model.Signal;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaClient;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -21,6 +21,7 @@ import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaRecord;
 import io.openwit.wire.rules.AttributeNormalisation;
 import io.openwit.wire.rules.RowRules;
 import java.io.IOException;

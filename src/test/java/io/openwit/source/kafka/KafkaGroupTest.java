@@ -10,6 +10,11 @@ import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -145,7 +150,8 @@ class KafkaGroupTest extends KafkaSourceFixture {
     void aMemberThatStopsDuringItsFirstJoinLeaves() throws Exception {
         broker.create(topic, 2);
         properties = KafkaClientOpener.withInstanceId(
-                Map.of("session.timeout.ms", "120000", "max.poll.interval.ms", "120000"), directory, rules());
+                Map.of("session.timeout.ms", "120000", "max.poll.interval.ms", "120000"), directory,
+                TopicMapping.subscriptionOf(rules()));
         try (KafkaConsumer<byte[], byte[]> slow = joinAndStopPolling()) {
             Running stopping = run();
             await().atMost(LIMIT).until(() -> memberCount() == 2);
@@ -160,7 +166,8 @@ class KafkaGroupTest extends KafkaSourceFixture {
     void aMemberThatStopsDuringALongRebalanceCommitsAndLeaves() throws Exception {
         broker.create(topic, 2);
         properties = KafkaClientOpener.withInstanceId(
-                Map.of("session.timeout.ms", "120000", "max.poll.interval.ms", "120000"), directory, rules());
+                Map.of("session.timeout.ms", "120000", "max.poll.interval.ms", "120000"), directory,
+                TopicMapping.subscriptionOf(rules()));
         time.stop(); // so only the last commit is made
         Running stopping = run();
         sendToEach(2);

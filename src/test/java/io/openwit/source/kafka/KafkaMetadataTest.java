@@ -6,6 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.openwit.base.model.Signal;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.BrokerTopicMetadata;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collection;
@@ -18,7 +23,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -50,7 +54,7 @@ class KafkaMetadataTest extends KafkaSourceFixture {
             String sameAgain = broker.address().replace("127.0.0.1", "localhost");
             try (KafkaClient ofOne = open(broker.address() + "," + sameAgain)) {
                 Map<String, String> ids = await().atMost(LIMIT)
-                        .until(() -> ofOne.clusterIds().join(), answers -> answers.size() == 2);
+                        .until(() -> ofOne.queries().clusterIds().join(), answers -> answers.size() == 2);
                 assertThat(Set.copyOf(ids.values())).hasSize(1);
             }
 
@@ -70,10 +74,10 @@ class KafkaMetadataTest extends KafkaSourceFixture {
         broker.send(topic, 0, List.of(SourceFixture.request(Signal.LOGS, 1)));
         Running member = run();
         await().atMost(LIMIT).until(() -> committed(0) == 1);
-        try (var queries =
-                new KafkaAdminQueries(Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic))) {
-            Supplier<BrokerTopicMetadata> survey =
-                    () -> queries.describeTopics(Pattern.compile(topic), Set.of(first)).join();
+        try (KafkaClient queries = KafkaClientOpener.JAVA.open( // joins no group, because it is never polled
+                Map.of("bootstrap.servers", broker.address(), "group.id", "g-" + topic),
+                TopicMapping.subscriptionOf(rules()))) {
+            Supplier<BrokerTopicMetadata> survey = () -> queries.describeTopics(Set.of(first)).join();
 
             await().atMost(LIMIT).untilAsserted(() -> assertThat(survey.get()).satisfies(
                     its -> assertThat(its.ends()).isEqualTo(Map.of(first, 1L)),

@@ -17,6 +17,10 @@ import io.openwit.base.model.Signal;
 import io.openwit.faults.Needs;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.Librdkafka;
 import io.openwit.wire.columnar.OpenedRows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -315,7 +319,7 @@ abstract class KafkaSourceFixture {
                 // running.
                 "max.poll.interval.ms", Integer.toString(POLL_INTERVAL_MILLIS)));
         all.putAll(properties);
-        return client.open(all, rules());
+        return client.open(all, TopicMapping.subscriptionOf(rules()));
     }
 
     Running run(String brokers) throws KafkaFailure {

@@ -3,6 +3,8 @@ package io.openwit.source.kafka;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.guards.Effort;
+import io.openwit.source.kafka.client.KafkaClientOpener;
+import io.openwit.source.kafka.client.KafkaFailure;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -14,11 +16,13 @@ class LibrdkafkaTest {
     void anErrorNamesTheLibrdkafkaEquivalentOfAJavaClientProperty() {
         KafkaSourceFixture.needClient(KafkaClientOpener.LIBRDKAFKA);
 
-        assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"), List.of()))
+        assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("fetch.max.wait.ms", "1"),
+                TopicMapping.subscriptionOf(List.of())))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("fetch.max.wait.ms")
                 .hasMessageContaining("fetch.wait.max.ms");
-        assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("security.protocol", "x"), List.of()))
+        assertThatThrownBy(() -> KafkaClientOpener.LIBRDKAFKA.open(Map.of("security.protocol", "x"),
+                TopicMapping.subscriptionOf(List.of())))
                 .isInstanceOf(KafkaFailure.class)
                 .hasMessageContaining("librdkafka does not accept ingestion.kafka.properties.security.protocol");
     }

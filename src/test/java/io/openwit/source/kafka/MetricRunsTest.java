@@ -28,6 +28,8 @@ import io.openwit.gateway.GatewaySettings;
 import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.gateway.RejectedRowSink;
 import io.openwit.guards.Effort;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.KafkaRecord;
 import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import io.openwit.wire.rules.RowContentLimits;
 import io.openwit.wire.rules.RowRules;

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
-import io.openwit.source.kafka.KafkaClient.TopicId;
-import io.openwit.source.kafka.PartitionProgress.LastRecord;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.PartitionProgress;
+import io.openwit.source.kafka.client.PartitionProgress.LastRecord;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;

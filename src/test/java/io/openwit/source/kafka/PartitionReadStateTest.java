@@ -2,6 +2,8 @@ package io.openwit.source.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 

@@ -2,6 +2,12 @@ package io.openwit.source.kafka;
 
 import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.gateway.KafkaAssignment;
+import io.openwit.source.kafka.client.BrokerQueries;
+import io.openwit.source.kafka.client.BrokerTopicMetadata;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,7 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /// A fake client without a broker, which records all calls.
-class PlayedClient implements KafkaClient {
+class PlayedClient implements KafkaClient, BrokerQueries {
     /// The commits, in order.
     final List<Map<KafkaPartition, PartitionProgress>> told = new ArrayList<>();
 
@@ -36,6 +42,11 @@ class PlayedClient implements KafkaClient {
     @Override
     public String name() {
         return "played";
+    }
+
+    @Override
+    public BrokerQueries queries() {
+        return this;
     }
 
     @Override

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.source.SourceFixture;
-import io.openwit.source.kafka.KafkaClient.Range;
-import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.lang.management.ManagementFactory;
 import java.util.BitSet;
 import java.util.List;

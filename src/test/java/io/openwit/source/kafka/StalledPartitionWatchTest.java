@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.source.SourceFixture;
+import io.openwit.source.kafka.client.BrokerTopicMetadata;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,8 +3,10 @@ package io.openwit.source.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.source.SourceFixture;
-import io.openwit.source.kafka.KafkaClient.Range;
 import io.openwit.source.kafka.SettledOffsetTracker.State;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.source.kafka.KafkaRecord.Header;
 import io.openwit.source.kafka.TopicMapping.Stream;
+import io.openwit.source.kafka.client.KafkaRecord.Header;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,5 +1,12 @@
 package io.openwit.source.kafka;
 
+import io.openwit.source.kafka.client.BrokerQueries;
+import io.openwit.source.kafka.client.BrokerTopicMetadata;
+import io.openwit.source.kafka.client.KafkaClient;
+import io.openwit.source.kafka.client.KafkaFailure;
+import io.openwit.source.kafka.client.KafkaPartition;
+import io.openwit.source.kafka.client.KafkaRecord;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -12,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /// A real client with overridable calls, to simulate faults that a single broker does not cause.
-class TroubledClient implements KafkaClient {
+class TroubledClient implements KafkaClient, BrokerQueries {
     private final KafkaClient inner;
 
     TroubledClient(KafkaClient inner) {
@@ -25,18 +32,23 @@ class TroubledClient implements KafkaClient {
     }
 
     @Override
+    public BrokerQueries queries() {
+        return this;
+    }
+
+    @Override
     public List<String> topics(Duration limit) throws KafkaFailure {
         return inner.topics(limit);
     }
 
     @Override
     public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics) {
-        return inner.topicIds(topics);
+        return inner.queries().topicIds(topics);
     }
 
     @Override
     public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics) {
-        return inner.unauthorizedTopics(topics);
+        return inner.queries().unauthorizedTopics(topics);
     }
 
     @Override
@@ -132,7 +144,7 @@ class TroubledClient implements KafkaClient {
 
     @Override
     public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
-        return inner.truncations(known);
+        return inner.queries().truncations(known);
     }
 
     @Override
@@ -142,7 +154,7 @@ class TroubledClient implements KafkaClient {
 
     @Override
     public CompletableFuture<Map<String, String>> clusterIds() {
-        return inner.clusterIds();
+        return inner.queries().clusterIds();
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static java.util.Objects.requireNonNull;
 
@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Apache's own client. Not thread-safe.
 final class JavaKafkaClient implements KafkaClient {
-    private static final Logger LOG = Logger.getLogger(JavaKafkaClient.class.getName());
+    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.JavaKafkaClient");
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);
@@ -138,18 +138,13 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     @Override
-    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> asked) {
-        return queries.topicIds(asked);
-    }
-
-    @Override
-    public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> asked) {
-        return queries.unauthorizedTopics(asked);
+    public BrokerQueries queries() {
+        return queries;
     }
 
     @Override
     public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
-        // Acts only in the next call, so that [RecreatedTopicRestarter] has committed the new topic's start by then.
+        // Acts only in the next call, so that the source has committed the new topic's start by then.
         isOutdated |= hasRecreatedTopic;
         return queries.describeTopics(topics, own).thenApply(metadata -> {
             metadata.topicIds().forEach((topic, id) -> {
@@ -159,16 +154,6 @@ final class JavaKafkaClient implements KafkaClient {
             });
             return metadata;
         });
-    }
-
-    @Override
-    public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
-        return queries.truncations(known);
-    }
-
-    @Override
-    public CompletableFuture<Map<String, String>> clusterIds() {
-        return queries.clusterIds();
     }
 
     /// Source: Kafka's documentation, "Consumer Fetch Metrics". The metric covers the last 30 to 60 seconds.

@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import com.google.common.collect.Maps;
 import io.openwit.base.model.FailureText;

@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

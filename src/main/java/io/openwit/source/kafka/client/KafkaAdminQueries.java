@@ -1,11 +1,11 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
 import com.google.common.base.Throwables;
 import io.openwit.base.model.FailureText;
-import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
 /// the assignments of the group.
 ///
 /// It uses Apache's admin client, which connects with the first query. Not thread-safe.
-final class KafkaAdminQueries implements AutoCloseable {
-    private static final Logger LOG = Logger.getLogger(KafkaAdminQueries.class.getName());
+final class KafkaAdminQueries implements BrokerQueries, AutoCloseable {
+    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.KafkaAdminQueries");
 
     /// The admin client logs each attempt to connect, and the source reports the trouble already.
     private static final String MAX_RECONNECT_MILLIS = "60000";
@@ -86,8 +86,8 @@ final class KafkaAdminQueries implements AutoCloseable {
         this.properties = properties;
     }
 
-    /// Answers [KafkaClient#topicIds].
-    CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics) {
+    @Override
+    public CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics) {
         Admin admin = admin();
         if (admin == null) {
             return CompletableFuture.completedFuture(Map.of());
@@ -104,8 +104,8 @@ final class KafkaAdminQueries implements AutoCloseable {
                 });
     }
 
-    /// Answers [KafkaClient#clusterIds].
-    CompletableFuture<Map<String, String>> clusterIds() {
+    @Override
+    public CompletableFuture<Map<String, String>> clusterIds() {
         List<String> addresses = Stream.of(properties.getOrDefault(BOOTSTRAP, "").split(",")).map(String::strip)
                 .distinct().limit(MAX_ADDRESSES).toList();
         Map<String, String> ids = new ConcurrentSkipListMap<>();
@@ -127,13 +127,13 @@ final class KafkaAdminQueries implements AutoCloseable {
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new)).thenApply(_ -> ids);
     }
 
-    /// Answers [KafkaClient#truncations].
-    Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
+    @Override
+    public Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure {
         return TruncationFinder.find(properties, known);
     }
 
-    /// Answers [KafkaClient#unauthorizedTopics].
-    CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics) {
+    @Override
+    public CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics) {
         Admin admin = admin();
         if (admin == null) {
             return CompletableFuture.completedFuture(Set.of());

@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 /// One partition of a topic.
 public record KafkaPartition(String topic, int number) implements Comparable<KafkaPartition> {

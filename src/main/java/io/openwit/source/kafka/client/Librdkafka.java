@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// The functions of `librdkafka.so.1` that a consumer calls, and the layout of its structures.
 ///
 /// Source: `rdkafka.h` of version 2; the layouts are part of the library's stable ABI on 64-bit systems.
-final class Librdkafka {
+public final class Librdkafka {
     static final String LIBRARY = "librdkafka.so.1";
 
     static final String MAX_RECONNECT = "reconnect.backoff.max.ms";
@@ -159,7 +159,7 @@ final class Librdkafka {
     final CFunction destroyClient = procedure("rd_kafka_destroy", ADDRESS);
 
     /// @throws KafkaFailure the library is not installed, or too old
-    static Librdkafka load() throws KafkaFailure {
+    public static Librdkafka load() throws KafkaFailure {
         try {
             return new Librdkafka();
         } catch (IllegalArgumentException e) {
@@ -196,7 +196,7 @@ final class Librdkafka {
         return (int) version.call();
     }
 
-    boolean knowsEpochs() {
+    public boolean knowsEpochs() {
         return version() >= WITH_EPOCHS;
     }
 

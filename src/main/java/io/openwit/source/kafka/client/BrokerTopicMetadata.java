@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import java.util.Map;
 import java.util.Optional;
@@ -16,5 +16,5 @@ public record BrokerTopicMetadata(
         Map<KafkaPartition, Long> ends,
         Set<KafkaPartition> unassigned) {
     /// The brokers have not answered.
-    static final BrokerTopicMetadata NONE = new BrokerTopicMetadata(Map.of(), Map.of(), Map.of(), Set.of());
+    public static final BrokerTopicMetadata NONE = new BrokerTopicMetadata(Map.of(), Map.of(), Map.of(), Set.of());
 }

@@ -1,8 +1,8 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
-import io.openwit.source.kafka.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
 import java.util.Base64;
 import java.util.BitSet;
 import java.util.Optional;
@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// @param next first record that is not settled
 /// @param metadata `openwit1:NEXT:SETTLED[:TOPIC_ID:CLUSTER_ID][ next=NEXT[ last=OFFSET@EPOCH][ nodes=A,B]]`, as [#of],
 ///     [#withTopicId] and [#withNotes] write it. Brokers may return any text, because other programs may commit, too.
-record PartitionProgress(long next, String metadata) {
+public record PartitionProgress(long next, String metadata) {
     /// Limits how far after [#next] a settled record can be noted. Brokers keep metadata of up to 4,096 characters
     /// (`offset.metadata.max.bytes`).
-    static final int MAX_AHEAD = 24_000;
+    public static final int MAX_AHEAD = 24_000;
 
     private static final int MAX_METADATA_CHARS = 4_096;
 
@@ -32,10 +32,10 @@ record PartitionProgress(long next, String metadata) {
             " next=(\\d+)(?: last=(\\d{1,18})@(\\d{1,9}))?(?: nodes=((?:[\\w.-]{1,64}(?:,|$))*+))?$");
 
     /// The last record that was fetched. Its leader epoch shows whether the brokers have lost it since.
-    record LastRecord(long offset, int epoch) {}
+    public record LastRecord(long offset, int epoch) {}
 
     /// @param settled distances from `next`; all are below [#MAX_AHEAD]
-    static PartitionProgress of(long next, BitSet settled) {
+    public static PartitionProgress of(long next, BitSet settled) {
         if (settled.isEmpty()) {
             return new PartitionProgress(next, "");
         }
@@ -52,7 +52,7 @@ record PartitionProgress(long next, String metadata) {
     /// Adds the topic's id, because the topic may be deleted and created again.
     ///
     /// @param topic null if it is not known yet; the progress is then unchanged
-    PartitionProgress withTopicId(@Nullable TopicId topic) {
+    public PartitionProgress withTopicId(@Nullable TopicId topic) {
         if (topic == null) {
             return this;
         }
@@ -63,7 +63,7 @@ record PartitionProgress(long next, String metadata) {
     /// Adds or replaces the notes. Call this last.
     ///
     /// @param last null if it is not known
-    PartitionProgress withNotes(@Nullable LastRecord last, KafkaRecordHolders holders) {
+    public PartitionProgress withNotes(@Nullable LastRecord last, KafkaRecordHolders holders) {
         String notes = (last == null ? "" : " last=" + last.offset + '@' + last.epoch) + (holders.isAnyNode()
                 ? ""
                 : holders.nodes().stream().map(NodeId::value).sorted().collect(Collectors.joining(",", " nodes=", "")));
@@ -75,7 +75,7 @@ record PartitionProgress(long next, String metadata) {
     }
 
     /// The progress without its notes, if the brokers would refuse so long a text.
-    PartitionProgress withinLimit() {
+    public PartitionProgress withinLimit() {
         return metadata.length() > MAX_METADATA_CHARS ? new PartitionProgress(next, withoutNotes()) : this;
     }
 
@@ -89,51 +89,49 @@ record PartitionProgress(long next, String metadata) {
     }
 
     /// The ingest nodes that may have records from [#next] on.
-    KafkaRecordHolders holders() {
+    public KafkaRecordHolders holders() {
         return notes().map(notes -> notes.group(4))
                 .map(names -> Stream.of(names.split(",")).filter(name -> !name.isEmpty()).map(NodeId::new).toList())
                 .map(KafkaRecordHolders::of).orElse(KafkaRecordHolders.ANY);
     }
 
-    @Nullable
-    LastRecord lastRecord() {
+    public @Nullable LastRecord lastRecord() {
         return notes().filter(notes -> notes.group(2) != null)
                 .map(notes -> new LastRecord(Long.parseLong(notes.group(2)), Integer.parseInt(notes.group(3))))
                 .orElse(null);
     }
 
     /// The progress without the records from `offset` on, which the brokers have lost.
-    PartitionProgress before(long offset) {
+    public PartitionProgress before(long offset) {
         BitSet kept = settled().get(0, Math.clamp(offset - next, 0, MAX_AHEAD));
         return of(Math.min(next, offset), kept).withTopicId(topic()).withNotes(null, holders());
     }
 
     /// The id that [#withTopicId] added; null if there is none. It is valid even if the offset has changed.
-    @Nullable
-    TopicId topic() {
+    public @Nullable TopicId topic() {
         String[] parts = withoutNotes().split(":", 5);
         return parts.length == 5 && metadata.startsWith(VERSION) ? new TopicId(parts[4], parts[3]) : null;
     }
 
     /// The same offset without metadata, for brokers that refuse it.
-    PartitionProgress offsetOnly() {
+    public PartitionProgress offsetOnly() {
         return new PartitionProgress(next, "");
     }
 
     /// The offset after the last settled record.
-    long end() {
+    public long end() {
         return next + settled().length();
     }
 
     /// The last unsettled record before `end`. `end` has to be above [#next].
-    long lastUnsettledBefore(long end) {
+    public long lastUnsettledBefore(long end) {
         long distance = end - 1 - next;
         return distance > MAX_AHEAD ? end - 1 : next + settled().previousClearBit((int) distance);
     }
 
     /// The settled records as distances from [#next]. Empty if another program wrote the metadata, or if it belongs to
     /// another offset.
-    BitSet settled() {
+    public BitSet settled() {
         String prefix = prefix(next);
         if (!metadata.startsWith(prefix)) {
             return new BitSet();

@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -8,7 +8,7 @@ public final class KafkaFailure extends Exception {
     private static final long serialVersionUID = 1;
 
     /// The causes on which the source acts.
-    enum Kind {
+    public enum Kind {
         TOO_LONG,
         REBALANCE,
         FENCED_BY_ITSELF,
@@ -27,27 +27,27 @@ public final class KafkaFailure extends Exception {
         this(message, cause, Kind.OTHER);
     }
 
-    KafkaFailure(String message, @Nullable Throwable cause, Kind kind) {
+    public KafkaFailure(String message, @Nullable Throwable cause, Kind kind) {
         super(message, cause);
         this.kind = kind;
     }
 
     /// Whether the brokers refused a commit because its texts are too long.
-    boolean isTooLong() {
+    public boolean isTooLong() {
         return kind == Kind.TOO_LONG;
     }
 
     /// Whether the group refused a commit because it is rebalancing.
-    boolean isRebalance() {
+    public boolean isRebalance() {
         return kind == Kind.REBALANCE;
     }
 
     /// Whether `session.timeout.ms` is outside the limits of the brokers.
-    boolean isSessionRefused() {
+    public boolean isSessionRefused() {
         return kind == Kind.SESSION_REFUSED;
     }
 
-    boolean needsNewClient() {
+    public boolean needsNewClient() {
         return kind == Kind.FENCED_BY_ITSELF;
     }
 

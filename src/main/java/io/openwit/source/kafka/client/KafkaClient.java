@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import java.time.Duration;
 import java.util.Collection;
@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A consumer in a group, as far as [KafkaSource] needs it. Owned by the thread that polls.
+/// A consumer in a group, as far as the Kafka source needs it. Owned by the thread that polls.
 public interface KafkaClient extends AutoCloseable {
     /// The client and its version, for people: `librdkafka 2.0.2`.
     String name();
@@ -19,24 +19,14 @@ public interface KafkaClient extends AutoCloseable {
     /// @throws KafkaFailure the brokers cannot be reached, or refuse the client; the message says which
     List<String> topics(Duration limit) throws KafkaFailure;
 
-    /// Asks for the ids of topics. Does not wait.
-    ///
-    /// @return completes without the topics that the brokers do not know or give no id
-    CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics);
-
-    /// Asks which of these topics the node has no permission to see, whether they exist or not. Does not wait.
-    CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics);
+    /// Closed with this client.
+    BrokerQueries queries();
 
     /// Asks the brokers about all subscribed topics and about the group. Does not wait.
     ///
     /// @param own the partitions whose ends are wanted
     /// @return never fails; completes with [BrokerTopicMetadata#NONE] if the brokers do not answer
     CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own);
-
-    /// Asks each address of `bootstrap.servers` for the id of its cluster. Does not wait.
-    ///
-    /// @return never fails; completes with the addresses that have answered
-    CompletableFuture<Map<String, String>> clusterIds();
 
     /// Whether the consumer has joined its group, with or without partitions, and has not lost its place since.
     boolean isMember();
@@ -85,11 +75,6 @@ public interface KafkaClient extends AutoCloseable {
     /// @return for each partition the offset after its last replicated record
     /// @throws KafkaFailure the leader of a partition gives no answer
     Map<KafkaPartition, Long> highWatermarks(Collection<KafkaPartition> partitions) throws KafkaFailure;
-
-    /// Asks whether the leaders still have the [last record][PartitionProgress#lastRecord] of each partition.
-    ///
-    /// @return for each partition that has lost it, the first offset of the lost records
-    Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure;
 
     /// The longest delay that a quota of the brokers has imposed lately; zero for none. Does not wait.
     Duration throttleTime();

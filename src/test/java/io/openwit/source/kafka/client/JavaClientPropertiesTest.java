@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,7 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.pkitesting.X509Bundle;
 import io.openwit.guards.Effort;
+import io.openwit.source.kafka.TopicMapping;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +89,8 @@ class JavaClientPropertiesTest {
 
     @Test
     void anotherProtocolOfGroupsIsRefusedByName() {
-        assertThatThrownBy(() -> KafkaClientOpener.AUTO.open(Map.of("group.protocol", "consumer"), List.of()))
+        assertThatThrownBy(() -> KafkaClientOpener.AUTO.open(Map.of("group.protocol", "consumer"),
+                TopicMapping.subscriptionOf(List.of())))
                 .hasMessage("ingestion.kafka.properties.group.protocol is always classic: remove it");
     }
 

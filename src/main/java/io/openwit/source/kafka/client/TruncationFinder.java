@@ -1,10 +1,10 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static java.util.stream.Collectors.toSet;
 
 import io.openwit.base.model.FailureText;
-import io.openwit.source.kafka.KafkaClient.TopicId;
-import io.openwit.source.kafka.PartitionProgress.LastRecord;
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
+import io.openwit.source.kafka.client.PartitionProgress.LastRecord;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -33,7 +33,7 @@ final class TruncationFinder {
 
     private TruncationFinder() {}
 
-    /// Answers [KafkaClient#truncations].
+    /// Answers [BrokerQueries#truncations].
     ///
     /// @param properties in librdkafka's names
     static Map<KafkaPartition, Long> find(Map<String, String> properties, Map<KafkaPartition, PartitionProgress> known)

@@ -1,4 +1,4 @@
-package io.openwit.source.kafka;
+package io.openwit.source.kafka.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -15,7 +15,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import java.util.stream.Collectors;
 
 /// Opens the Kafka client that the configuration asks for.
 public enum KafkaClientOpener {
@@ -24,7 +23,7 @@ public enum KafkaClientOpener {
     LIBRDKAFKA,
     JAVA;
 
-    private static final Logger LOG = Logger.getLogger(KafkaClientOpener.class.getName());
+    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.KafkaClientOpener");
 
     /// How long a new topic waits at most before it is read. The default of both clients is 5 minutes.
     private static final String NEW_TOPICS_MILLIS = "30000";
@@ -63,14 +62,18 @@ public enum KafkaClientOpener {
     /// The protocol of groups that has [#STRATEGY]. It is set so that a client with another default keeps it.
     private static final String CLASSIC = "classic";
 
+    /// @param pattern a regular expression for the names of the topics
+    /// @param rules the same for people
+    public record Subscription(String pattern, String rules) {}
+
     /// Gives a node a `group.instance.id`, so that it gets its partitions back at once after a kill.
     ///
     /// The id names the directory on the running kernel, where its lock admits one process. So a copy of the directory
     /// or of the machine displaces no node. It also names the topics, because the group would not notice new ones.
     public static Map<String, String> withInstanceId(
-            Map<String, String> properties, Path directory, List<TopicMapping> topics) throws IOException {
+            Map<String, String> properties, Path directory, Subscription topics) throws IOException {
         String boot = OperatingSystem.CURRENT.kernelText("sys/kernel/random/boot_id");
-        String place = boot + Files.readAttributes(directory, BasicFileAttributes.class).fileKey() + topics;
+        String place = boot + Files.readAttributes(directory, BasicFileAttributes.class).fileKey() + topics.rules;
         Map<String, String> all = new TreeMap<>(properties);
         if (!boot.isEmpty()) {
             all.putIfAbsent(INSTANCE, OWN_INSTANCE + UUID.nameUUIDFromBytes(place.getBytes(UTF_8)));
@@ -90,7 +93,7 @@ public enum KafkaClientOpener {
     }
 
     /// The limit of a fetch from one broker.
-    static int fetchBytes(Map<String, String> properties) {
+    public static int fetchBytes(Map<String, String> properties) {
         return number(properties, FETCH_LIMIT).orElseGet(() -> WITHIN_A_FETCH.stream()
                 .flatMap(name -> number(properties, name).stream()).reduce(FETCH_BYTES, Math::max));
     }
@@ -109,7 +112,7 @@ public enum KafkaClientOpener {
     /// @param properties in librdkafka's names; `bootstrap.servers` and `group.id` are among them
     /// @throws KafkaFailure librdkafka is asked for but not installed, or a property is unknown; the message says what
     ///     to do
-    public KafkaClient open(Map<String, String> properties, List<TopicMapping> topics) throws KafkaFailure {
+    public KafkaClient open(Map<String, String> properties, Subscription topics) throws KafkaFailure {
         Map<String, String> all = new TreeMap<>(properties);
         all.putIfAbsent("client.id", "openwit");
         all.putIfAbsent("check.crcs", "true");
@@ -120,10 +123,8 @@ public enum KafkaClientOpener {
         all.putIfAbsent("topic.metadata.refresh.interval.ms", NEW_TOPICS_MILLIS);
         fix(all, STRATEGY, COOPERATIVE);
         fix(all, PROTOCOL, CLASSIC);
-        String subscription =
-                topics.stream().map(TopicMapping::subscription).collect(Collectors.joining("|", "^(", ")$"));
-        KafkaClient client = open(all, subscription);
-        LOG.log(Level.INFO, "Kafka is read by {0}: topics={1}", new Object[] {client.name(), topics});
+        KafkaClient client = open(all, topics.pattern);
+        LOG.log(Level.INFO, "Kafka is read by {0}: topics={1}", new Object[] {client.name(), topics.rules});
         return client;
     }
 

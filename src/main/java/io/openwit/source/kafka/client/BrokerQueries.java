@@ -1,0 +1,27 @@
+package io.openwit.source.kafka.client;
+
+import io.openwit.source.kafka.client.KafkaClient.TopicId;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/// The questions that neither consumer can ask the brokers. Owned by the thread that polls.
+public interface BrokerQueries {
+    /// Asks for the ids of topics. Does not wait.
+    ///
+    /// @return completes without the topics that the brokers do not know or give no id
+    CompletableFuture<Map<String, TopicId>> topicIds(Set<String> topics);
+
+    /// Asks which of these topics the node has no permission to see, whether they exist or not. Does not wait.
+    CompletableFuture<Set<String>> unauthorizedTopics(Set<String> topics);
+
+    /// Asks each address of `bootstrap.servers` for the id of its cluster. Does not wait.
+    ///
+    /// @return never fails; completes with the addresses that have answered
+    CompletableFuture<Map<String, String>> clusterIds();
+
+    /// Asks whether the leaders still have the [last record][PartitionProgress#lastRecord] of each partition.
+    ///
+    /// @return for each partition that has lost it, the first offset of the lost records
+    Map<KafkaPartition, Long> truncations(Map<KafkaPartition, PartitionProgress> known) throws KafkaFailure;
+}
