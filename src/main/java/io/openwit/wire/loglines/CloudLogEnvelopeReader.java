@@ -59,9 +59,8 @@ final class CloudLogEnvelopeReader {
         values = new JsonToAnyValue(json);
     }
 
-    /// Begins a text, which is borrowed until [#release].
-    void open(byte[] next, int length) {
-        text = next;
+    /// Begins a request with so many bytes.
+    void open(int length) {
         repeatableBytes = FREE_REPEATED_BYTES + (long) MAX_REPEATS * length;
     }
 
@@ -72,9 +71,11 @@ final class CloudLogEnvelopeReader {
 
     /// Checks the object at `from`. [#append] writes its rows.
     ///
+    /// @param in borrowed until [#release]
     /// @param end the object must end before this position
     /// @return the position behind the object, or [#NONE]; then the position in the text is where the check ended
-    int read(int from, int end) throws LargeRequestException {
+    int read(byte[] in, int from, int end) throws LargeRequestException {
+        text = in;
         limit = end;
         events = 0;
         shared.clear();

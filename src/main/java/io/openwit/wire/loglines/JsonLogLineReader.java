@@ -14,7 +14,6 @@ import io.openwit.wire.otlp.shaping.LogBodyParser;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.MarkedLine;
 import java.time.ZoneId;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -28,13 +27,16 @@ import org.jspecify.annotations.Nullable;
 /// attribute as a whole, even if a field has taken the value of one of its members. No field takes a value that the
 /// operator's rules drop or hash, so the rules find it as an attribute.
 public final class JsonLogLineReader {
-    /// So many objects of a line are tried as that of a logger.
-    private static final int MAX_OBJECTS = 32;
+    /// The fields that a wrapped line gives. The origin stays that of the transport.
+    private static final List<Field> ADOPTED =
+            List.of(Field.TIME, Field.SEVERITY, Field.BODY, Field.TRACE_ID, Field.SPAN_ID);
+
+    final LogLineFieldCollector fields;
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
     private final SecretLogMemberFinder secrets;
-    private final LogLineFieldCollector fields;
+    private final LoggerLineFinder logger;
     private final LogFieldNameCache keys = new LogFieldNameCache();
     private final ByteSink attributes;
 
@@ -56,8 +58,12 @@ public final class JsonLogLineReader {
 
     private long merged;
 
-    /// The members whose value is an object.
-    private final List<ObjectMember> objects = new ArrayList<>();
+    /// A bit for each field whose member would make the schema reject the row, if it became an attribute.
+    private int forbidden;
+
+    /// The verdict on the key of this line, if the line is an object that remains an attribute.
+    @Nullable
+    Verdict lineOwner;
 
     private boolean mayHaveEvents;
     private boolean hasArray;
@@ -65,17 +71,19 @@ public final class JsonLogLineReader {
     private boolean isOfJournal;
     private boolean isOfConnection;
     private boolean movesHostName;
-    private boolean isBody;
+    boolean isBody;
 
     /// Whether the schema drops the current member. The resource must not get a copy of such a value.
     private boolean isUndeclared;
 
-    /// @param at where the object begins in the text
-    private record ObjectMember(Key key, int at) {}
-
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
     public JsonLogLineReader(JsonTokenizer json, SecretLogMemberFinder secrets, int maxBytes) {
+        this(json, secrets, maxBytes, 0);
+    }
+
+    /// @param depth the number of lines around this one
+    JsonLogLineReader(JsonTokenizer json, SecretLogMemberFinder secrets, int maxBytes, int depth) {
         this.secrets = secrets;
         this.json = json;
         values = new JsonToAnyValue(json);
@@ -83,6 +91,7 @@ public final class JsonLogLineReader {
         attributes = new ByteSink(maxBytes);
         name = new ByteSink(maxBytes);
         inner = new ByteSink(maxBytes);
+        logger = new LoggerLineFinder(this, json, secrets, maxBytes, depth);
     }
 
     /// Leaves `host.name` out of the attributes. The schemas for bulk requests do not declare it.
@@ -115,6 +124,7 @@ public final class JsonLogLineReader {
     /// Releases the memory for the current line.
     void release() {
         fields.release();
+        logger.release();
         attributes.trim();
         name.trim();
         inner.trim();
@@ -138,11 +148,26 @@ public final class JsonLogLineReader {
         }
     }
 
+    /// Reads a [Slice] of a text, and returns whether it is exactly one JSON object.
+    boolean readWhole(byte[] text, long object) throws LargeRequestException {
+        json.open(text, Slice.at(object), Slice.length(object));
+        try {
+            read();
+            json.expectEnd();
+            return true;
+        } catch (LargeRequestException e) {
+            throw e;
+        } catch (MalformedRequestException _) {
+            return false; // a text that only begins like an object
+        }
+    }
+
     private void readAfresh() throws MalformedRequestException {
         fields.clear();
         attributes.clear();
         inner.clear();
         Arrays.fill(leftOut, 0);
+        forbidden = 0;
         mayHaveEvents = false;
         hasArray = false;
         hasArrayOfObjects = false;
@@ -175,7 +200,8 @@ public final class JsonLogLineReader {
 
     private void object() throws MalformedRequestException {
         merged = 0;
-        objects.clear();
+        logger.clear();
+        fields.beginObject();
         isOfConnection = false;
         keys.beginLine();
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
@@ -184,12 +210,18 @@ public final class JsonLogLineReader {
         if (isOfConnection) {
             fields.origin.forgetPlainHost();
         }
+        int behind = json.position();
+        if (fields.preferLevelOfLogger()) {
+            keepAsAttribute(Field.SEVERITY);
+        }
+        if (fields.preferTimeOfTransport()) {
+            keepAsAttribute(Field.TIME);
+        }
+        json.goTo(behind);
     }
 
-    /// Runtimes and log shippers keep the line of a logger in a line of their own: as the object
-    /// [LogFieldNames#MERGED], or as a text in the message of a line without a level. The members of the logger's line
-    /// become members of this line and win over the others. Call it after [#read]; the position in the text is
-    /// undefined afterwards.
+    /// Lets the line of a logger win over this line, if this line wraps one; see [LoggerLineFinder]. Call it after
+    /// [#read]; the position in the text is undefined afterwards.
     ///
     /// @param needsLevel whether a text counts only if it has a level. Any application may log JSON as its message
     public void unwrap(boolean needsLevel) throws MalformedRequestException {
@@ -202,85 +234,43 @@ public final class JsonLogLineReader {
             leftOut[WRAPPED] = merged;
             json.goTo(mergedAt);
             readInner();
-            return;
+        } else if (logger.findShippedLine(needsLevel) instanceof byte[] found) {
+            int body = Field.BODY.ordinal();
+            leftOut[WRAPPED] = leftOut[body];
+            leftOut[body] = 0;
+            MarkedLine marked = search.in(found, Slice.of(0, found.length));
+            byte[] text = marked == null ? found : MarkedJsonCopier.copy(marked);
+            json.open(text, 0, text.length);
+            fields.forgetLevel();
+            readInner();
         }
-        byte[] text = fields.wrappedLine();
-        if (text.length == 0) {
-            readLoggerObject();
-            return;
+        if (!hasOwn(Field.SEVERITY) || !fields.hasLevelOfLogger()) {
+            logger.find();
         }
-        if (!isLine(text, needsLevel)) {
-            return;
-        }
-        int body = Field.BODY.ordinal();
-        leftOut[WRAPPED] = leftOut[body];
-        leftOut[body] = 0;
-        MarkedLine marked = search.in(text, Slice.of(0, text.length));
-        text = marked == null ? text : MarkedJsonCopier.copy(marked);
-        json.open(text, 0, text.length);
-        readInner();
     }
 
-    /// Shippers put a logger's object under a key of the user's choice. So a line without a level or a message of its
-    /// own takes them from its first object that has both.
-    private void readLoggerObject() throws MalformedRequestException {
-        if (leftOut[Field.BODY.ordinal()] != 0 || leftOut[Field.SEVERITY.ordinal()] != 0
-                || (hasMessage() && fields.hasLevel())) {
-            return;
-        }
-        for (ObjectMember object : objects) {
-            long written = Slice.of(0, object.key.written.length);
-            Verdict verdict = secrets.of(null, object.key.written, written);
-            boolean isHidden = verdict.isSecret() || secrets.isUndeclared(object.key.written, written);
-            // The line's level or message may come from another object, as `error.message` does.
-            boolean isOutranked = hasMessageOrLevel() && !object.key.hasMembers;
-            if (!isHidden && !isOutranked && hasLevelAndMessage(object.at)) {
-                fields.isGuessedObject = true;
-                fields.giveWay();
-                json.goTo(object.at);
-                members("", verdict);
-                return;
+    /// Whether a field has taken a member of the line itself, which is therefore no attribute.
+    boolean hasOwn(Field field) {
+        return leftOut[field.ordinal()] != 0;
+    }
+
+    /// Takes the fields of a wrapped line. If that line was the message, its other members become attributes.
+    void adopt(JsonLogLineReader wrapped) throws MalformedRequestException {
+        for (Field field : ADOPTED) {
+            if (!fields.adopt(field, wrapped.fields)) {
+                wrapped.keepAsAttribute(field);
+            } else if (field != Field.BODY) {
+                keepAsAttribute(field);
             }
         }
-    }
-
-    private boolean hasLevelAndMessage(int object) throws MalformedRequestException {
-        boolean hasLevel = false;
-        boolean hasMessage = false;
-        // Applications have numbered levels of their own.
-        boolean isOfLogger = false;
-        json.goTo(object);
-        for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
-            name.clear();
-            json.string(name);
-            json.expect(':');
-            Key key = keys.of("", name.array(), 0, name.length());
-            isOfLogger |= key.isOfPino;
-            if (key.name instanceof Name known) {
-                boolean isLevel = known.field() == Field.SEVERITY && !known.guarded();
-                hasLevel |= isLevel;
-                isOfLogger |= isLevel && json.next() == '"';
-                hasMessage |= known.field() == Field.BODY && json.next() == '"';
-            }
-            values.skip(name);
+        if (hasOwn(Field.BODY) && wrapped.hasMessage()) {
+            wrapped.writeAttributes(attributes);
         }
-        return hasLevel && hasMessage && isOfLogger;
     }
 
-    private boolean isLine(byte[] text, boolean needsLevel) throws LargeRequestException {
-        json.open(text, 0, text.length);
-        fields.takeOnlyLevel(true);
-        try {
-            members("", null);
-            json.expect('}');
-            json.expectEnd();
-            return !needsLevel || fields.hasLevel();
-        } catch (LargeRequestException e) {
-            throw e;
-        } catch (MalformedRequestException e) {
-            return false; // a text that only begins like an object
-        } finally {
-            fields.takeOnlyLevel(false);
+    private void keepAsAttribute(Field field) {
+        if ((forbidden >>> field.ordinal() & 1) == 0) {
+            leftOut[field.ordinal()] = 0;
         }
     }
 
@@ -311,12 +301,13 @@ public final class JsonLogLineReader {
         } else {
             if (first == '[') {
                 noteArray(key);
-            } else if (first == '{' && key.written.length > 0 && objects.size() < MAX_OBJECTS) {
-                objects.add(new ObjectMember(key, at));
             }
             KeyValueWriter.open(in, written, attributes);
             values.write(attributes);
             valueBytes = KeyValueWriter.close(LogTag.ATTRIBUTES, from, Slice.length(written), attributes);
+        }
+        if (first == '{' || key.mark != 0) {
+            logger.note(key, at);
         }
         isOfConnection |= key.isOfConnection;
         if (!key.isOrdinary) {
@@ -339,7 +330,7 @@ public final class JsonLogLineReader {
     /// @param at where its value begins in the text
     private void offerMember(Key key, int at, int from, int valueBytes) throws MalformedRequestException {
         long written = Slice.of(0, key.written.length);
-        Verdict verdict = secrets.of(null, key.written, written);
+        Verdict verdict = secrets.of(lineOwner, key.written, written);
         isUndeclared = secrets.isUndeclared(key.written, written);
         isOfJournal |= key.isOfJournal;
         int behind = json.position();
@@ -351,14 +342,15 @@ public final class JsonLogLineReader {
         Field taker = offer(key, verdict, at, attributes, Slice.of(attributes.length() - valueBytes, valueBytes));
         if (taker != null) {
             leftOut[taker.ordinal()] = member;
+            forbidden |= secrets.rejects(key.written, written) ? 1 << taker.ordinal() : 0;
         }
         json.goTo(behind);
     }
 
     /// Offers the members of an object that remains an attribute.
     ///
-    /// @param owner the verdict on the object's key; null for the line itself
-    private void members(String object, @Nullable Verdict owner) throws MalformedRequestException {
+    /// @param owner the verdict on the object's key
+    private void members(String object, Verdict owner) throws MalformedRequestException {
         json.expect('{');
         if (json.take('}')) {
             return;
@@ -419,13 +411,17 @@ public final class JsonLogLineReader {
     /// Writes the content of the LogRecord. Call it once for a line.
     void write(ByteSink out) throws MalformedRequestException {
         fields.writeHead(out);
+        writeAttributes(out);
+        fields.writeIds(out);
+    }
+
+    private void writeAttributes(ByteSink out) throws MalformedRequestException {
         int at = 0;
         for (int i = 0, count = sortLeftOut(); i < count; i++) {
             out.put(attributes.array(), at, Slice.at(leftOut[i]) - at);
             at = Slice.end(leftOut[i]);
         }
         out.put(attributes.array(), at, attributes.length() - at);
-        fields.writeIds(out);
     }
 
     /// Moves the members in [#leftOut] to its start, in the order of the line, and returns their number.

@@ -9,7 +9,6 @@ import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.ByteSink;
 import io.openwit.wire.encoding.JsonTokenizer;
 import io.openwit.wire.encoding.KeyValueWriter;
-import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.OtlpTags.LogTag;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -290,13 +289,8 @@ public final class LogBodyFieldParser implements LogBodyParser {
             return false;
         }
         line.readAsBody(filled, zone, lastFormat == Format.LOGFMT);
-        try {
-            line.read();
-            json.expectEnd();
-        } catch (LargeRequestException e) {
-            throw e;
-        } catch (MalformedRequestException _) {
-            return false; // a text that only begins like an object
+        if (!line.readWhole(bytes, text)) {
+            return false;
         }
         line.unwrap(true, search);
         line.write(found);

@@ -45,6 +45,9 @@ public final class LogFieldNameCache {
         /// Whether the key leaves the meaning of the other members alone; see [PlainJsonLineReader].
         final boolean mayBePlain;
 
+        /// See [TransportMarks].
+        final int mark;
+
         final boolean isMerged;
         final boolean isTime;
         final boolean isMessage;
@@ -76,6 +79,7 @@ public final class LogFieldNameCache {
             tokens = object.isEmpty() && TextScans.isPlain(written) ? JsonTokens.ofName(written) : null;
             plain = LogFieldNames.plain(object, written, 0, written.length);
             name = LogFieldNames.find(plain);
+            mark = TransportMarks.of(plain);
             isMerged = plain.equals(LogFieldNames.MERGED);
             isTime = plain.equals("time");
             isMessage = plain.equals("message");

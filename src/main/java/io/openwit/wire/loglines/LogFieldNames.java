@@ -3,12 +3,14 @@ package io.openwit.wire.loglines;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.wire.rules.LogSeverities.Scale;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The names under which loggers and log shippers write the fields of a log record.
@@ -217,6 +219,13 @@ public final class LogFieldNames {
     static final Name PLAIN_APP = Objects.requireNonNull(NAMES.get("app"));
     static final Name PLAIN_HOST = Objects.requireNonNull(NAMES.get("host"));
 
+    /// By rank: the names under which a transport writes its level or time beside the members of a logger.
+    private static final BitSet OF_TRANSPORT = Stream
+            .of("severity", "severitylabel", "syslogseverity", PRIORITY, "timestamp", "@timestamp", "date",
+                    "__realtimetimestamp", "timereported")
+            .mapToInt(name -> Objects.requireNonNull(NAMES.get(name)).rank())
+            .collect(BitSet::new, BitSet::set, BitSet::or);
+
     private LogFieldNames() {}
 
     private static void enter(Field field, String... names) {
@@ -286,6 +295,10 @@ public final class LogFieldNames {
     /// @param plain the result of [#plain]
     static @Nullable Name find(String plain) {
         return NAMES.get(plain);
+    }
+
+    static boolean mayBeOfTransport(Name name) {
+        return OF_TRANSPORT.get(name.rank());
     }
 
     /// Whether an object of this name has members with known names.

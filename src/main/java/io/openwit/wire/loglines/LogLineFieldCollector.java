@@ -21,6 +21,7 @@ import io.openwit.wire.rules.LogSeverities;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.regex.Pattern;
 
@@ -48,6 +49,9 @@ final class LogLineFieldCollector {
     private static final Pattern NO_NAME_IN_LOGFMT =
             Pattern.compile("\\P{L}*+|[-+]?(?:[\\d.,]++ ?(?:[mnuµμ]?s(?:ecs?)?|min|[mh]|[kKMG]i?B))++");
 
+    /// No line is shipped so late. This is the default of `validation.time.max_past`.
+    private static final long MAX_DELAY_NANOS = TimeUnit.DAYS.toNanos(3650);
+
     private static final int LEVEL_SLOT_BITS = 5;
 
     final LogResourceAttributeCollector origin = new LogResourceAttributeCollector();
@@ -60,9 +64,11 @@ final class LogLineFieldCollector {
     boolean isLogfmt;
     LongPredicate acceptedTimes = _ -> true;
 
-    /// Whether the members are those of an object that only looks like a logger's. It gives no doubtful time, and
-    /// nothing for the resource.
+    /// Whether the line is an object that only looks like a logger's. It gives no time without a zone.
     boolean isGuessedObject;
+
+    /// The [TransportMarks] of the line's keys.
+    int marks;
 
     private final JsonTokenizer json;
     private final JsonToAnyValue values;
@@ -81,6 +87,21 @@ final class LogLineFieldCollector {
 
     private long time;
 
+    /// The AnyValue of [#time].
+    private ByteSink timeIn;
+
+    private long timeValue;
+    private int timeAt;
+
+    /// Where these values of the current object begin in the text; 0 if it has none.
+    private int unreadTimeAt;
+
+    private int transportTimeAt;
+    int bodyAt;
+
+    /// The severity number that has replaced the transport's; negative if none has.
+    private int loggerSeverity;
+
     /// The severity number of [Field#PRIORITY], which counts only in a line of syslog.
     private int priority;
 
@@ -94,8 +115,6 @@ final class LogLineFieldCollector {
     /// Whether the body is a text that may contain the end of its line.
     private boolean bodyIsLine;
 
-    private boolean onlyLevel;
-
     /// @param json the text to read; its owner opens and closes it
     /// @param maxBytes largest size of a record in protobuf
     LogLineFieldCollector(JsonTokenizer json, JsonToAnyValue values, int maxBytes) {
@@ -105,6 +124,7 @@ final class LogLineFieldCollector {
         resource = new ByteSink(maxBytes);
         texts = new ByteSink(maxBytes);
         bodyIn = texts;
+        timeIn = texts;
     }
 
     /// Begins a line.
@@ -114,8 +134,15 @@ final class LogLineFieldCollector {
         level.clear();
         origin.clear();
         isOfSyslog = false;
-        isGuessedObject = false;
+        marks = 0;
+        loggerSeverity = -1;
         Arrays.fill(ranks, NO_VALUE);
+    }
+
+    void beginObject() {
+        unreadTimeAt = 0;
+        transportTimeAt = 0;
+        bodyAt = 0;
     }
 
     /// Releases the memory for the line.
@@ -128,6 +155,7 @@ final class LogLineFieldCollector {
     void see(LogFieldNameCache.Key key) {
         level.see(key);
         isOfSyslog |= key.isOfSyslog;
+        marks |= key.mark;
     }
 
     /// Offers the value of a member to the field that its name stands for. The position in the text is undefined
@@ -140,10 +168,11 @@ final class LogLineFieldCollector {
         int field = name.field().ordinal();
         boolean isOutranked = name.rank() >= ranks[field] && name.field() != Field.SEVERITY
                 && (name.field() != Field.TIME || acceptedTimes.test(time));
-        if (isOutranked || (onlyLevel ? !isLevel(name.field()) : closed.contains(name.field()))) {
-            return false;
+        if (name.field() == Field.TIME && LogFieldNames.mayBeOfTransport(name)
+                && (isOutranked || transportTimeAt == 0)) {
+            transportTimeAt = at;
         }
-        if (isGuessedObject && name.field().compareTo(Field.SERVICE) >= 0) {
+        if (isOutranked || closed.contains(name.field())) {
             return false;
         }
         boolean isGuess = name.equals(LogFieldNames.PLAIN_SERVICE) || name.equals(LogFieldNames.PLAIN_APP);
@@ -190,22 +219,16 @@ final class LogLineFieldCollector {
         return !(isLogfmt ? NO_NAME_IN_LOGFMT : SHORT_TIME).matcher(value).matches();
     }
 
-    private static boolean isLevel(Field field) {
-        return field == Field.SEVERITY || field == Field.SEVERITY_NUMBER;
-    }
-
-    /// The text of the body, if the line has no level and the text begins like a JSON object; otherwise empty.
+    /// The text of the body, if it may have a JSON object near its start; otherwise empty.
     byte[] wrappedLine() {
-        if (!has(Field.BODY) || hasLevel()) {
+        if (bodyAt == 0 || !isText(bodyIn, body)) {
             return NO_TEXT;
         }
         byte[] from = bodyIn.array();
-        int at = Slice.at(body);
-        if (from[at] != ValueTag.STRING_VALUE) {
-            return NO_TEXT;
-        }
-        at = behindLength(from, at);
-        return at < Slice.end(body) && from[at] == '{' ? Arrays.copyOfRange(from, at, Slice.end(body)) : NO_TEXT;
+        int at = behindLength(from, Slice.at(body));
+        int first = at < Slice.end(body) && from[at] == ' ' ? at + 1 : at;
+        boolean mayBeLine = first < Slice.end(body) && (from[first] == '{' || from[first] == '@');
+        return mayBeLine ? Arrays.copyOfRange(from, at, Slice.end(body)) : NO_TEXT;
     }
 
     /// Whether the line has a level, known or unknown.
@@ -213,12 +236,106 @@ final class LogLineFieldCollector {
         return has(Field.SEVERITY) || level.severity() > 0;
     }
 
-    /// Begins or ends a search for a level. The level that was found is forgotten at the end.
-    void takeOnlyLevel(boolean only) {
-        onlyLevel = only;
+    boolean hasLevelOfLogger() {
+        return hasLevel() && (!TransportMarks.setsLevel(marks) || level.hasBoth());
+    }
+
+    /// The severity number; 0 if it is unknown.
+    int severity() {
+        return loggerSeverity >= 0 ? loggerSeverity : hasOnlyPriority() ? priority : level.severity();
+    }
+
+    private boolean hasOnlyPriority() {
+        return isOfSyslog && has(Field.PRIORITY) && !hasLevel();
+    }
+
+    /// The [Slice] of [#texts] with the level as it is written; empty if the severity number says all.
+    private long levelText() {
+        boolean hasText = has(Field.SEVERITY) && (loggerSeverity >= 0 || !level.isSeverityNumber());
+        return hasText ? text[Field.SEVERITY.ordinal()] : hasOnlyPriority() ? text[Field.PRIORITY.ordinal()] : 0;
+    }
+
+    /// Forgets what the members so far say about the meaning of a level.
+    void forgetLevel() {
+        marks &= TransportMarks.STREAM;
         level.clear();
-        ranks[Field.SEVERITY.ordinal()] = NO_VALUE;
         ranks[Field.SEVERITY_NUMBER.ordinal()] = NO_VALUE;
+    }
+
+    /// Takes the logger's level if a transport has written its own into the same object, and returns whether it did.
+    boolean preferLevelOfLogger() throws MalformedRequestException {
+        if (!TransportMarks.setsLevel(marks) || !level.hidesLevelOfLogger()) {
+            return false;
+        }
+        byte[] written = level.loggerText.getBytes(UTF_8);
+        loggerSeverity = level.loggerSeverity;
+        setText(Field.SEVERITY, written, Slice.of(0, written.length));
+        return true;
+    }
+
+    /// Takes the transport's time from the current object if the logger's is missing, or is the same in a local zone.
+    /// Returns whether it did. The position in the text is undefined afterwards.
+    boolean preferTimeOfTransport() throws MalformedRequestException {
+        long nanos = LogTimeParser.NONE;
+        if (!has(Field.TIME) && unreadTimeAt != 0 && TransportMarks.isAzure(marks)) {
+            json.goTo(unreadTimeAt);
+            nanos = times.readAmerican(texts);
+        } else if (has(Field.TIME) && transportTimeAt != 0 && transportTimeAt != timeAt && isText(timeIn, timeValue)) {
+            json.goTo(transportTimeAt);
+            boolean isUtc = timeIn.array()[Slice.end(timeValue) - 1] == 'Z';
+            long other = isUtc || json.next() == '{' ? time : times.read(texts);
+            nanos = LocalTimeDetector.offsetSeconds(time, other) != 0 && isLocalBeside(other) ? other : nanos;
+        }
+        if (nanos == LogTimeParser.NONE || !acceptedTimes.test(nanos)) {
+            return false;
+        }
+        time = nanos;
+        timeValue = 0;
+        ranks[Field.TIME.ordinal()] = OF_ENVELOPE;
+        return true;
+    }
+
+    private boolean isLocalBeside(long transportTime) {
+        return LocalTimeDetector.isLocal(time, transportTime) && lacksZone(timeIn, timeValue);
+    }
+
+    /// Takes a value of the line that this one wraps, unless it is doubtful, and returns whether it did.
+    ///
+    /// @param logger must keep its line until this one has been written
+    boolean adopt(Field field, LogLineFieldCollector logger) throws MalformedRequestException {
+        boolean wins = !closed.contains(field) && switch (field) {
+            case SEVERITY -> logger.severity() >= (hasLevelOfLogger() ? LogSeverities.INFO : 1)
+                    || (logger.hasLevel() && !hasLevel());
+            case TIME -> logger.has(field) && acceptedTimes.test(logger.time)
+                    && !(has(field) && acceptedTimes.test(time) && logger.isLocalBeside(time));
+            default -> logger.has(field);
+        };
+        if (!wins) {
+            return false;
+        }
+        if (field == Field.SEVERITY) {
+            loggerSeverity = Math.max(logger.severity(), 0);
+            setText(field, logger.texts.array(), logger.levelText());
+        } else if (field == Field.TIME) {
+            setText(field, logger.timeIn.array(), logger.timeValue);
+            time = logger.time;
+            timeIn = texts;
+            timeValue = text[field.ordinal()];
+        } else if (field == Field.BODY) {
+            bodyIn = logger.bodyIn;
+            body = logger.body;
+            bodyIsLine = logger.bodyIsLine;
+            ranks[field.ordinal()] = OF_ENVELOPE;
+        } else {
+            setText(field, logger.texts.array(), logger.text[field.ordinal()]);
+        }
+        return true;
+    }
+
+    private void setText(Field field, byte[] from, long value) throws MalformedRequestException {
+        ranks[field.ordinal()] = OF_ENVELOPE;
+        text[field.ordinal()] = Slice.of(texts.length(), Slice.length(value));
+        texts.put(from, Slice.at(value), Slice.length(value));
     }
 
     /// Lets any other member win over those that have been taken, except over the origin.
@@ -230,14 +347,19 @@ final class LogLineFieldCollector {
     }
 
     private boolean takeTime(Name name, ByteSink in, long value) throws MalformedRequestException {
+        int at = json.position();
         long nanos = json.next() == '"' ? times.ofString(in.array(), textOf(in, value)) : times.read(texts);
         if (nanos == LogTimeParser.NONE || (has(Field.TIME) && !replacesTime(name, nanos, in, value))) {
+            unreadTimeAt = name.equals(LogFieldNames.PLAIN_TIME) && isText(in, value) ? at : unreadTimeAt;
             return false;
         }
-        if (isGuessedObject && (!acceptedTimes.test(nanos) || lacksZone(in, value))) {
+        if (isGuessedObject && lacksZone(in, value)) {
             return false;
         }
         time = nanos;
+        timeAt = at;
+        timeIn = in;
+        timeValue = value;
         if (in.array()[Slice.at(value)] == ValueTag.INT_VALUE && name.equals(LogFieldNames.PLAIN_TIME)) {
             level.seeTimeOfPino();
         }
@@ -249,8 +371,9 @@ final class LogLineFieldCollector {
         int rank = ranks[Field.TIME.ordinal()];
         boolean isAccepted = acceptedTimes.test(nanos);
         if (isAccepted != acceptedTimes.test(time)) {
-            // An expired line that is shipped late must not look new.
-            return isAccepted || (rank == OF_ENVELOPE && nanos < time);
+            // An expired line that is shipped late must not look new. A runtime stamps a line when it is written.
+            boolean mayBeLate = (marks & TransportMarks.STREAM) == 0 && time - nanos < MAX_DELAY_NANOS;
+            return isAccepted || (rank == OF_ENVELOPE && nanos < time && mayBeLate);
         }
         boolean isLocal = rank == OF_ENVELOPE && LocalTimeDetector.isLocal(nanos, time) && lacksZone(in, value);
         return name.rank() < rank && !isLocal;
@@ -262,7 +385,9 @@ final class LogLineFieldCollector {
 
     private boolean takeLevel(Name name) throws MalformedRequestException {
         boolean isText = json.next() == '"';
-        return level.take(name, written(), isText);
+        boolean wins = level.take(name, written(), isText);
+        loggerSeverity = wins ? -1 : loggerSeverity;
+        return wins;
     }
 
     private boolean takePriority() throws MalformedRequestException {
@@ -275,6 +400,7 @@ final class LogLineFieldCollector {
         if (Slice.length(value) == 0 || name.guarded() && !isText(in, value)) {
             return false;
         }
+        bodyAt = json.position();
         bodyIn = in;
         body = value;
         bodyIsLine = name.guarded();
@@ -368,13 +494,13 @@ final class LogLineFieldCollector {
         if (has(Field.TIME)) {
             out.putFixed64Field(LogTag.TIME_UNIX_NANO, time);
         }
-        boolean hasOnlyPriority = isOfSyslog && has(Field.PRIORITY) && !hasLevel();
-        int severity = hasOnlyPriority ? priority : level.severity();
+        int severity = severity();
         if (severity > 0) {
             out.putVarintField(LogTag.SEVERITY_NUMBER, severity);
         }
-        if (hasOnlyPriority || (has(Field.SEVERITY) && !level.isSeverityNumber())) {
-            putText(LogTag.SEVERITY_TEXT, hasOnlyPriority ? Field.PRIORITY : Field.SEVERITY, out);
+        long written = levelText();
+        if (Slice.length(written) > 0) {
+            out.putField(LogTag.SEVERITY_TEXT, texts.array(), written);
         }
         if (has(Field.BODY)) {
             putBody(out);

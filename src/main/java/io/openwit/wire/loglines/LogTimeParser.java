@@ -64,6 +64,8 @@ final class LogTimeParser {
     private static final Pattern MONTH_FIRST = Pattern.compile(
             "^(?:[A-Za-z]{3} )?([A-Za-z]{3}) +(\\d\\d?),? +(?:(\\d{4}),? (\\d\\d?:.*)|(\\d\\d?:.*) (\\d{4}))");
 
+    private static final Pattern AMERICAN = Pattern.compile("^(\\d\\d?/\\d\\d?)/(\\d{4})");
+
     /// Milliseconds since 1970 in UTC. The offset only tells the writer's zone.
     private static final Pattern DOT_NET = Pattern.compile("/Date\\((\\d+)(?:[+-]\\d{4})?\\)/");
 
@@ -102,6 +104,10 @@ final class LogTimeParser {
     LogTimeParser(JsonTokenizer json, JsonToAnyValue values) {
         this.json = json;
         this.values = values;
+    }
+
+    ZoneId zone() {
+        return local;
     }
 
     /// Sets the zone of the times that name none.
@@ -147,6 +153,11 @@ final class LogTimeParser {
         long nanos = ofText(LabelFieldWriter.string(from, text), local);
         minute.remember(nanos);
         return nanos;
+    }
+
+    /// Reads a string such as `1/31/2026 14:05:06`. Only its writer shows that the month comes first.
+    long readAmerican(ByteSink scratch) throws MalformedRequestException {
+        return ofText(AMERICAN.matcher(string(scratch)).replaceFirst("$2/$1"));
     }
 
     /// Whether a text is read as UTC because neither it nor [#zone] names another zone.

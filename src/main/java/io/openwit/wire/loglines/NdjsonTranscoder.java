@@ -101,7 +101,7 @@ public final class NdjsonTranscoder {
         countedTo = at;
         spareBytes = length;
         isUnknownEnvelope = false;
-        envelopes.open(text, length);
+        envelopes.open(length);
         int found = 0;
         int texts = 0;
         try {
@@ -285,8 +285,11 @@ public final class NdjsonTranscoder {
 
     private String record(int limit, ByteSink out) throws MalformedRequestException {
         String problem = readLine(limit);
+        if (!problem.isEmpty() && SingleQuotedJson.causesFlaw(text, json.position(), limit)) {
+            return appendRepaired(limit, out) ? "" : problem;
+        }
         if (line.mayHaveEvents()) {
-            int behind = envelopes.read(at, limit);
+            int behind = envelopes.read(text, at, limit);
             if (behind != CloudLogEnvelopeReader.NONE && isEnd(behind)) {
                 envelopes.append(out);
                 at = behind;
@@ -305,6 +308,24 @@ public final class NdjsonTranscoder {
             spareBytes -= Math.max(behind - lineEnd(), 0);
         }
         return problem;
+    }
+
+    private boolean appendRepaired(int limit, ByteSink out) throws MalformedRequestException {
+        SingleQuotedJson copy = SingleQuotedJson.of(text, at, at + Math.min(limit - at, MAX_LINE_BYTES));
+        byte[] object = copy.repaired();
+        if (!isEnd(copy.end()) || !line.readWhole(object, Slice.of(0, object.length))) {
+            spareBytes -= Math.max(copy.end() - lineEnd(), 0);
+            return false;
+        }
+        if (envelopes.read(object, 0, object.length) != CloudLogEnvelopeReader.NONE) {
+            envelopes.append(out);
+        } else {
+            line.readWhole(object, Slice.of(0, object.length));
+            line.unwrap(true);
+            records.append(line, out);
+        }
+        at = copy.end();
+        return true;
     }
 
     /// @return as [#object]

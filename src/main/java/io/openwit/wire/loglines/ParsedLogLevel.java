@@ -13,6 +13,9 @@ public final class ParsedLogLevel {
     /// Added to the rank of an unknown name or a doubtful small number, so that any known level wins.
     private static final int UNKNOWN_RANK = 1000;
 
+    /// A smaller number beside a transport's level may mean anything.
+    private static final int PINO_INFO = 30;
+
     /// What the line has: nothing, a name that no logger is known to use, or a known name or number.
     private enum Kind {
         NONE,
@@ -36,6 +39,12 @@ public final class ParsedLogLevel {
     /// The severity number that the line gives beside its level; 0 if it gives none.
     private int explicit;
 
+    /// The highest clear level under a name that transports leave to the logger; 0 if the line has none.
+    int loggerSeverity;
+
+    String loggerText = "";
+
+    private boolean hasNameOfTransport;
     private boolean ofMongo;
     private boolean hasPid;
     private boolean hasTime;
@@ -56,6 +65,8 @@ public final class ParsedLogLevel {
         rank = Integer.MAX_VALUE;
         meaning = LogSeverities.UNKNOWN;
         explicit = 0;
+        loggerSeverity = 0;
+        hasNameOfTransport = false;
         ofMongo = false;
         hasPid = false;
         hasTime = false;
@@ -111,6 +122,12 @@ public final class ParsedLogLevel {
                 : found != Kind.NUMBER ? LogSeverities.UNKNOWN
                         : LogSeverities.isDoubtful(read, name.scale()) ? 0 : LogSeverities.ofNumber(read, name.scale());
         hasLevelOfSerilog |= name.equals(LogFieldNames.SERILOG_LEVEL);
+        if (LogFieldNames.mayBeOfTransport(name)) {
+            hasNameOfTransport = true;
+        } else if (!name.guarded() && itsMeaning > loggerSeverity && (found == Kind.NAME || read >= PINO_INFO)) {
+            loggerSeverity = itsMeaning;
+            loggerText = written;
+        }
         if (!overrules(name, itsMeaning, member, meaning)
                 && (itsRank >= rank || overrules(member, meaning, name, itsMeaning))) {
             return false;
@@ -159,6 +176,15 @@ public final class ParsedLogLevel {
     /// level.
     int rank() {
         return rank;
+    }
+
+    /// Whether the line has a logger's level beside one that may be a transport's.
+    boolean hasBoth() {
+        return hasNameOfTransport && loggerSeverity > 0;
+    }
+
+    boolean hidesLevelOfLogger() {
+        return hasBoth() && explicit == 0 && LogFieldNames.mayBeOfTransport(member) && severity() != loggerSeverity;
     }
 
     /// Whether the severity number says all that the line says, so that no text is needed.

@@ -86,17 +86,19 @@ final class PlainJsonLineReader {
         origin.clear();
         keys.beginLine();
         boolean isOfConnection = false;
+        int marks = 0;
         for (boolean more = json.begins('{', '}'); more; more = json.continues('}')) {
             Key key = readKey();
             if (key == null || !key.mayBePlain || !readValue(key)) {
                 return false;
             }
             isOfConnection |= key.isOfConnection;
+            marks |= key.mark;
         }
         if (isOfConnection) {
             origin.forgetPlainHost();
         }
-        return has(Field.SEVERITY);
+        return has(Field.SEVERITY) && (has(Field.BODY) || !TransportMarks.setsLevel(marks));
     }
 
     private @Nullable Key readKey() {

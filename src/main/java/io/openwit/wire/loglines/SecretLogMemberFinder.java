@@ -2,13 +2,18 @@ package io.openwit.wire.loglines;
 
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.JsonTokenizer;
+import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.otlp.shaping.LogfmtLine;
 import io.openwit.wire.otlp.shaping.SecretGroups;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
+import io.openwit.wire.rules.MarkedLine;
+import io.openwit.wire.rules.RedactionRules;
+import io.openwit.wire.rules.Redactor;
 import io.openwit.wire.rules.RowRules;
+import io.openwit.wire.rules.Sha256TextHasher;
 import io.openwit.wire.transcode.LabelFieldWriter;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +29,9 @@ public final class SecretLogMemberFinder {
     /// The attributes that a schema with `unknown: drop` keeps; null without such a schema.
     private @Nullable Set<String> allowed;
 
+    /// Only tries out `redact`; no row gets its replacements. Null until a wrapped line needs it.
+    private @Nullable Redactor trial;
+
     /// @param json the text with the line
     public SecretLogMemberFinder(JsonTokenizer json) {
         this.json = json;
@@ -33,9 +41,9 @@ public final class SecretLogMemberFinder {
         allowed = next.schema().filter(schema -> schema.unknown() == Unknown.DROP)
                 .map(schema -> schema.attributes().keySet()).orElse(null);
         if (!next.normalisation().equals(rules.normalisation())) {
-            rules = next;
             secrets = new AttributeDropAndHashRules(next);
         }
+        rules = next;
     }
 
     /// Whether the rules let a field take any member.
@@ -68,6 +76,43 @@ public final class SecretLogMemberFinder {
     /// Whether the schema drops the attribute with this key.
     boolean isUndeclared(byte[] from, long key) {
         return allowed != null && !allowed.contains(LabelFieldWriter.string(from, key));
+    }
+
+    /// Whether the schema rejects a row that has an attribute with this key.
+    boolean rejects(byte[] from, long key) {
+        return rules.schema().isPresent() && rules.schema().get().unknown() == Unknown.REJECT
+                && !rules.schema().get().attributes().containsKey(LabelFieldWriter.string(from, key));
+    }
+
+    /// Whether the rules could lose a field or a row, or miss a secret, if the members of a body became attributes.
+    ///
+    /// @param mayBeParsed whether the body is a text that `parse` has yet to read
+    boolean needWholeBody(byte[] object, boolean mayBeParsed) {
+        json.open(object, 0, object.length);
+        Verdict body = secrets.of("body");
+        return rules.schema().isPresent() || rules.rejectConflicts()
+                || (mayBeParsed && !rules.normalisation().shaping().parse().isEmpty())
+                || (!body.paths().isEmpty() && needKey(body, 0, object.length));
+    }
+
+    /// Whether `redact` finds a match in a text that it would miss in the single members.
+    ///
+    /// @param object the text as valid JSON
+    boolean needContext(byte[] text, byte[] object) throws MalformedRequestException {
+        RedactionRules redaction = rules.normalisation().redaction();
+        if (!redaction.isOn()) {
+            return false;
+        }
+        trial = trial == null ? new Redactor(new Sha256TextHasher()) : trial;
+        trial.rules(new RedactionRules(redaction.find(), redaction.patterns(), false, redaction.except()));
+        if (text != object && !redaction.patterns().isEmpty()
+                && MarkedLine.of(trial, secrets, text, Slice.of(0, text.length)) != null) {
+            return true; // the pattern may name the quotes or the prefix of the text
+        }
+        if (MarkedLine.of(trial, secrets, object, Slice.of(0, object.length)) instanceof MarkedLine marked) {
+            MarkedJsonCopier.copy(marked);
+        }
+        return trial.hasHits();
     }
 
     /// Whether a field may take the value from `from` to `end`.

@@ -5,7 +5,7 @@
 /// 2. [CriLogLineReader] and [CloudLogEnvelopeReader] unwrap the lines of container runtimes and clouds.
 /// 3. [JsonLogLineReader] reads one JSON object. [LogLineFieldCollector] finds its time, level and body by the names in
 ///    [LogFieldNames], and the other members become attributes. [LogResourceAttributeCollector] adds the pod, the host
-///    and the like to the resource.
+///    and the like to the resource. [LoggerLineFinder] finds the logger's line inside that of a transport.
 /// 4. [LogTimeParser] and [io.openwit.wire.rules.LogSeverities] read the forms in which loggers write times and levels.
 /// 5. [LinePrefixParser] and [ImportLineDefaultsAdder] give the lines of a file their time, level and service, for
 ///    `import`. [LineTimeFinder] finds the time, and an [ImportTimeWarning] says why it may be wrong.

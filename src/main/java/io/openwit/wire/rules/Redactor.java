@@ -91,6 +91,10 @@ public final class Redactor {
         counts = wanted;
     }
 
+    public boolean hasHits() {
+        return Arrays.stream(hits).anyMatch(count -> count > 0);
+    }
+
     /// Passes on the request's hits by the names of their kinds.
     public void forEachHit(ObjLongConsumer<String> counter) {
         for (int kind = 0; kind < hits.length; kind++) {

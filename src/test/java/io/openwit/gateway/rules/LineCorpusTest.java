@@ -18,19 +18,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A log line gives the same row as in the releases, unless the changelog names the difference.
 ///
-/// The oldest record has all results of [LineCorpus]. Each later one has those that changed, below headings that quote
-/// the changelog.
+/// A compressed record has the first results of [LineCorpus] for its lines. Each other record has those that changed,
+/// below headings that quote the changelog.
 @Tag(Effort.WIDE)
 class LineCorpusTest {
-    private static final String OLDEST = "0.6.0.txt.gz";
-    private static final List<String> LATER = List.of("0.7.0.txt", "0.8.0.txt");
+    private static final List<String> FIRST = List.of("0.6.0.txt.gz", "0.8.0.txt.gz");
+    private static final List<String> LATER = List.of("0.7.0.txt", "0.8.0.txt", "0.9.0.txt");
     private static final String HEADING = "# ";
 
     @Test
     void eachLineGivesItsRecordedRow(@TempDir Path directory) throws Exception {
         Map<String, String> recorded = new HashMap<>();
-        try (InputStream oldest = new GZIPInputStream(Files.newInputStream(LineCorpus.DIRECTORY.resolve(OLDEST)))) {
-            new String(oldest.readAllBytes(), UTF_8).lines().forEach(result -> recorded.put(name(result), result));
+        for (String version : FIRST) {
+            try (InputStream in = new GZIPInputStream(Files.newInputStream(LineCorpus.DIRECTORY.resolve(version)))) {
+                new String(in.readAllBytes(), UTF_8).lines().forEach(result -> recorded.put(name(result), result));
+            }
         }
         for (String version : LATER) {
             changes(version).stream().filter(line -> !line.startsWith(HEADING))

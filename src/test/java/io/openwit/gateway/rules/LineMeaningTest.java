@@ -77,11 +77,6 @@ class LineMeaningTest extends ShapingFixture {
     }
 
     @Test
-    void anExpiredLineDoesNotGetTheTimeOfItsShipper() throws Exception {
-        assertThat(lines("{'ts':'DAYT10:00:00Z','log_processed':{'time':'1985-05-04T09:30:00Z'}}")).isEmpty();
-    }
-
-    @Test
     void theNumbersOfJsonHaveOneType() throws Exception {
         use(Signal.LOGS, "drop: []", "validation.type_conflicts: reject");
 

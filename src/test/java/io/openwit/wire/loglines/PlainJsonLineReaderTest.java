@@ -19,13 +19,15 @@ class PlainJsonLineReaderTest {
 
     private static final List<String> USUAL_KEYS = List.of(
             "time", "message", "log", "service", "app", "host", "status", "trace_id", "span_id", "thread", "pid", "ctx",
+            "resourceId", "category", "resultDescription", "schema", "payload",
             "facility", "@mt", "EventID", "__CURSOR", "log_processed", "kubernetes", "", "é", "a\\nb", "k".repeat(60));
 
     private static final List<String> VALUES = Stream.concat(
             Stream.of("INFO", "debug", "Verbose", "D2", "warn ", "7", "", "-", "12ms", "/shop", "é", "a\\n",
                     "x".repeat(300), "2026-03-04T05:06:07.123Z", "2026-03-04T05:06:08.9Z", "1772600767",
                     "0123456789abcdef", "0123456789ABCDEF".repeat(2), "0".repeat(16), "{}").map(its -> '"' + its + '"'),
-            Stream.of("30", "-1.5", "null", "true", "[1]", "{}", "{\"host\":\"h\",\"level\":\"error\"}", "tru"))
+            Stream.of("30", "-1.5", "null", "true", "[1]", "{}", "{\"host\":\"h\",\"level\":\"error\"}", "tru",
+                    "{\"level\":\"warn\",\"msg\":\"m\"}"))
             .toList();
 
     private final JsonTokenizer json = JsonTokenizer.ofLogLines();

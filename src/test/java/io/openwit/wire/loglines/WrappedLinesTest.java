@@ -124,6 +124,16 @@ class WrappedLinesTest {
     }
 
     @Test
+    void anExpiredLineGetsTheTimeOfItsRuntimeButNotThatOfItsShipper() throws Exception {
+        transcoder.preferTimes(nanos -> nanos > 1_770_000_000_000_000_000L);
+
+        assertThat(rows(false, """
+                {'ts':1772359201,'log_processed':{'time':'2025-01-01T00:00:00Z'}}
+                2026-03-01T10:00:01Z stdout F {'time':'2025-01-01T00:00:00Z'}"""))
+                .extracting(row -> row.substring(0, 4)).containsExactly("2025", "2026");
+    }
+
+    @Test
     void eachEventOfAnEnvelopeBecomesARowWithItsOtherMembers() throws Exception {
         String envelope = """
                 {'messageType':'DATA_MESSAGE','logGroup':'g',
