@@ -50,7 +50,7 @@ class PlayedClient implements KafkaClient, BrokerQueries {
     }
 
     @Override
-    public List<String> topics(Duration limit) {
+    public List<String> topics(Duration limit) throws KafkaFailure {
         return List.of();
     }
 
