@@ -20,6 +20,16 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           runbook_url: https://docs.openwit.example/monitoring.md#openwitnodedown
 
+      - alert: OpenWitNodeLost
+        # Each member has the alarm, and its name ends with that of the lost node.
+        expr: max by (job, alarm) (openwit_alarm{alarm=~"node-lost:.*"}) == 1
+        for: 2m
+        keep_firing_for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has the alarm {{ $labels.alarm }}"
+          runbook_url: https://docs.openwit.example/monitoring.md#openwitnodelost
+
       - alert: OpenWitDataAtRisk
         expr: |
           (
@@ -71,9 +81,9 @@ groups:
           runbook_url: https://docs.openwit.example/monitoring.md#openwitclientsrefused
 
       - alert: OpenWitAlarm
-        # An alarm that OpenWitDataAtRisk reports is left out, and so is one that merely informs.
+        # An alarm that another rule reports is left out, and so is one that merely informs.
         expr: |
-          openwit_alarm == 1
+          openwit_alarm{alarm!~"node-lost:.*"} == 1
           unless on (job, instance, alarm) ALERTS{alertname="OpenWitDataAtRisk"}
           unless (
             # begin info: generated from Alarm.java

@@ -2,6 +2,7 @@
 
 import * as api from './api.js';
 import {openBacklog} from './backlog.js';
+import {openCluster} from './cluster.js';
 import {openCost} from './cost.js';
 import {h, patch, show} from './dom.js';
 import {openFind} from './find.js';
@@ -23,6 +24,7 @@ const TOKEN_PATTERN = '[ -~]+';
 
 const VIEWS = new Map([
   ['flow', {title: 'Flow', open: openFlow}],
+  ['cluster', {title: 'Cluster', open: openCluster}],
   ['find', {title: 'Find', open: openFind}],
   ['rejects', {title: 'Rejects', open: openRejects}],
   ['tail', {title: 'Tail', open: openTail}],
@@ -43,7 +45,7 @@ function openView(flow) {
   visit?.end();
   visit = new Visit(flow);
   const {view, parameters} = current();
-  const name = VIEWS.has(view) ? view : 'flow';
+  const name = VIEWS.has(view) ? view : flow.role === 'control' ? 'cluster' : 'flow';
   patch(
     document.querySelector('nav'),
     [...VIEWS].map(([each, {title}]) => h('a', {href: link(each), 'aria-current': each === name && 'page'}, title)),
@@ -54,6 +56,7 @@ function openView(flow) {
 }
 
 function showStatus(flow) {
+  const level = flow.cluster?.level ?? 'ok';
   const signOut = () => {
     api.forgetToken();
     location.reload();
@@ -65,7 +68,7 @@ function showStatus(flow) {
     h(
       'span.node',
       {title: `${flow.role}, version ${flow.version}`},
-      h(`i.dot.${flow.ready ? 'ok' : 'warn'}`),
+      h(`i.dot.${level === 'ok' && !flow.ready ? 'warn' : level}`),
       flow.node,
       !flow.ready && ` (${flow.state})`,
     ),

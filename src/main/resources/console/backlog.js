@@ -1,4 +1,4 @@
-// How far each follower is behind its WAL, the Kafka partitions, and the members of the cluster.
+// How far each follower is behind its WAL, and the Kafka partitions.
 
 import * as api from './api.js';
 import {Chart, colorAt} from './chart.js';
@@ -6,33 +6,26 @@ import {BEHIND_SECONDS, boundOf, followerTitle} from './diagram.js';
 import {h, patch, show} from './dom.js';
 import * as format from './format.js';
 import {badge, bar, empty, failure, heading, meter, panel, table} from './parts.js';
+import {link} from './route.js';
 
 const REFRESH_MILLIS = 3000;
 
 /** A WAL that lasts longer needs no warning. */
 const FILLING_SECONDS = 7 * 86400;
 
-const MEMBER_LEVELS = {ready: 'ok', lost: 'bad', overloaded: 'bad', failing: 'bad', 'cut off': 'bad'};
+const POSTGRES_TIMEOUT_MILLIS = 5000;
 
 export function openBacklog(root, _parameters, visit) {
-  const [own, others, kafka, members, outcome, plot] = [
-    h(''),
-    h('.stack'),
-    h(''),
-    h(''),
-    h('', {role: 'status'}),
-    h('.chart'),
-  ];
+  const [own, note, others, kafka, plot] = [h(''), h(''), h('.stack'), h(''), h('.chart')];
   const {has, viewer, wal} = visit.flow;
   show(
     root,
-    heading('Backlog and cluster', 'What each WAL reader still has to do, and which nodes take rows.'),
+    heading('Backlog', ['What each WAL reader still has to do. ', h('a', {href: link('cluster')}, 'See all nodes.')]),
     own,
     wal && panel('Rows that wait', plot),
+    note,
     others,
     kafka,
-    outcome,
-    members,
   );
   visit.onFlow(flow =>
     patch(
@@ -51,7 +44,7 @@ export function openBacklog(root, _parameters, visit) {
     );
   if (viewer.operator) {
     const chart = new Chart(plot, visit);
-    follow(others, async () => {
+    follow(note, async () => {
       if (wal) {
         const history = await api.get('flow/history', {}, visit.signal);
         chart.draw(
@@ -63,22 +56,18 @@ export function openBacklog(root, _parameters, visit) {
           })),
         );
       }
-      return (await api.get('flow/nodes', {}, visit.signal)).nodes.map(ruler);
+      try {
+        const limit = AbortSignal.any([visit.signal, AbortSignal.timeout(POSTGRES_TIMEOUT_MILLIS)]);
+        patch(others, (await api.get('flow/nodes', {}, limit)).nodes.map(ruler));
+        return null;
+      } catch (error) {
+        return h('p.note.warn', `The other nodes' backlogs from Postgres are stale or unknown: ${error.message}`);
+      }
     });
   }
   if (has.kafka) {
     follow(kafka, async () => partitions(await api.get('sources/kafka', {}, visit.signal)));
   }
-  const order = (verb, node) =>
-    confirm(verb === 'drain' ? `Give ${node} no new work?` : `Let ${node} take work again?`) &&
-    visit.attempt(
-      async () => {
-        patch(members, cluster(await api.post(`cluster/${verb}`, node), order));
-        patch(outcome);
-      },
-      error => patch(outcome, failure(error)),
-    );
-  follow(members, async () => cluster(await api.get('cluster', {}, visit.signal), viewer.operator && order));
 }
 
 /** The WAL of one node as a ruler. The bar of a follower reaches as far as the follower has come. */
@@ -147,31 +136,5 @@ function partitions({state, group, failure: why, partitions: all}) {
         ],
         all,
       ),
-  );
-}
-
-function cluster({members, leader}, order) {
-  const action = ({node, roles, state, alive}) => {
-    const verb = state === 'draining' || state === 'drained' ? 'undrain' : 'drain';
-    return (
-      alive &&
-      roles.some(role => role === 'ingest' || role === 'gateway') &&
-      h('button.small', {type: 'button', onclick: () => order(verb, node)}, verb === 'drain' ? 'Drain' : 'Undrain')
-    );
-  };
-  return panel(
-    'Nodes of the cluster',
-    table(
-      [
-        ['Node', each => [each.node, ' ', each.node === leader && badge('leader')]],
-        ['State', each => badge(each.state, MEMBER_LEVELS[each.state] ?? 'warn')],
-        ['Roles', each => each.roles.join(', ')],
-        ['Load', each => meter(each.used_percent / 100)],
-        ['Share of rows', each => format.percent(each.share_percent / 100), 'number'],
-        ...(order ? [['Actions', action, 'number']] : []),
-      ],
-      members,
-      each => each.node,
-    ),
   );
 }

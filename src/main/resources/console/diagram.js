@@ -1,11 +1,11 @@
-// The way of a row through this node: one card for each stage, and curves between them.
+// The way of a row through a node or a cluster: columns of cards, and curves between them.
 
 import {h, patch, svg} from './dom.js';
 import * as format from './format.js';
 import {bar} from './parts.js';
 import {link} from './route.js';
 
-const SOURCES = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
+export const SOURCES = {grpc: 'OTLP/gRPC', http: 'OTLP/HTTP', bulk: 'Arrow', kafka: 'Kafka'};
 const FOLLOWERS = {
   copy: 'WAL copy',
   handoff: 'Arrow Flight',
@@ -35,9 +35,13 @@ export class Diagram {
     visit.onEnd(() => resizing.disconnect());
   }
 
-  draw(flow) {
-    const columns = columnsOf(flow);
+  drawNode(flow) {
     const levelOf = stage => (stage.isFailing ? 'bad' : flow.verdict.stage === stage.id ? flow.verdict.level : '');
+    this.draw(columnsOf(flow), edgesOf(flow), levelOf);
+  }
+
+  /** @param columns each is `[title, cards]` */
+  draw(columns, edges, levelOf) {
     patch(
       this.#cards,
       columns.map(([title, stages]) =>
@@ -51,7 +55,7 @@ export class Diagram {
         ),
       ),
     );
-    this.#edges = edgesOf(flow);
+    this.#edges = edges;
     this.#drawCurves();
   }
 
@@ -181,10 +185,10 @@ function card({id, title, rate, load, detail, note, href}, level) {
   return h(
     `a.card.${level}.${rate > 0 ? '' : 'quiet'}`,
     {href, 'data-stage': id},
-    h('span.title', title),
+    h('span.title', {title}, title),
     h('span.rate', format.short(rate), h('small', ' rows/s')),
     h('span.detail', detail),
-    note && h('span.detail', note),
+    note && h('span.detail', {title: note}, note),
     load && loadLine(load),
   );
 }

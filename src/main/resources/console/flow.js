@@ -5,7 +5,7 @@ import {Chart} from './chart.js';
 import {Diagram} from './diagram.js';
 import {h, patch, show} from './dom.js';
 import * as format from './format.js';
-import {badge, bar, code, failure, panel, prose, table} from './parts.js';
+import {badge, bar, code, failure, panel, prose, table, verdictLine} from './parts.js';
 import {link} from './route.js';
 
 const HISTORY_MILLIS = 5000;
@@ -34,10 +34,10 @@ export function openFlow(root, _parameters, visit) {
     outputs,
   );
   visit.onFlow(flow => {
-    patch(top, verdict(flow), alarms(flow.alarms), flow.balance?.received === 0 && firstRow(flow));
+    patch(top, verdicts(flow), alarms(flow.alarms), flow.balance?.received === 0 && firstRow(flow));
     patch(balance, flow.balance && equation(flow.balance));
     patch(outputs, savings(flow.followers.filter(({rows}) => rows)));
-    diagram.draw(flow);
+    diagram.drawNode(flow);
   });
   const chart = new Chart(plot, visit);
   const drawHistory = async () => {
@@ -57,13 +57,15 @@ export function openFlow(root, _parameters, visit) {
   }
 }
 
-function verdict({verdict: {level, sentence}, role, version, time, started}) {
+function verdicts({cluster, verdict, role, version, time, started}) {
   const uptime = (Date.parse(time) - Date.parse(started)) / 1000;
-  return h(
-    `.verdict.${level}`,
-    h(`i.dot.${level}`),
-    h('', h('h1', prose(sentence)), h('p', `${role} · version ${version} · up for ${format.duration(uptime)}`)),
-  );
+  const about = `${role} · version ${version} · up for ${format.duration(uptime)}`;
+  return cluster
+    ? [
+        verdictLine(cluster, h('a', {href: link('cluster')}, 'the whole cluster')),
+        verdictLine(verdict, `this node alone · ${about}`, 'strong'),
+      ]
+    : verdictLine(verdict, about);
 }
 
 function alarms(standing) {

@@ -14,6 +14,10 @@ export const failure = error => h('p.note.bad', {role: 'alert'}, error.message);
 
 export const badge = (words, level = '') => h(`span.badge.${level}`, words);
 
+/** A sentence of the node with its level, and a line below it. */
+export const verdictLine = ({level, sentence}, subtitle, tag = 'h1') =>
+  h(`.verdict.${level}`, h(`i.dot.${level}`), h('', h(tag, prose(sentence)), h('p', subtitle)));
+
 export const field = (label, control) => h('label.field', h('span', label), control);
 
 export const tenantLink = tenant => (tenant ? h('a', {href: link('tenants', {tenant})}, tenant) : 'unknown');

@@ -18,6 +18,7 @@ async function main() {
   const commands = {
     open: async url => void await page.goto(url),
     reload: async () => void await page.reload(),
+    answer: async (path, json) => void await page.route(`**${path}`, route => route.fulfill({json: JSON.parse(json)})),
     url: () => page.url(),
     click: selector => first(selector).click(),
     fill: (selector, text) => first(selector).fill(text),

@@ -78,6 +78,24 @@ tests:
               summary: Prometheus cannot scrape n2
               runbook_url: https://docs.openwit.example/monitoring.md#openwitnodedown
 
+  - name: a lost node is one alert, however many members miss it
+    interval: 1m
+    input_series:
+      - series: 'openwit_alarm{job="openwit", instance="n1", alarm="node-lost:g1"}'
+        values: 1x30
+      - series: 'openwit_alarm{job="openwit", instance="n2", alarm="node-lost:g1"}'
+        values: 1x30
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: OpenWitNodeLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: openwit, alarm: "node-lost:g1"}
+            exp_annotations:
+              summary: The cluster has the alarm node-lost:g1
+              runbook_url: https://docs.openwit.example/monitoring.md#openwitnodelost
+      - eval_time: 20m
+        alertname: OpenWitAlarm
+
   - name: each alarm has one severity
     interval: 1m
     input_series:

@@ -227,6 +227,14 @@ public enum AdminPath {
             AdminAccessLevel.TENANT,
             "",
             "200 with the nodes. A node that belongs to no cluster lists itself."),
+    CLUSTER_HEALTH(
+            "GET", "/api/cluster/health",
+            "Whether all acknowledged rows of the cluster are stored, its problems, Kafka's lag, and each node's"
+                    + " figures.",
+            AdminAccessLevel.TENANT,
+            "",
+            "200, also if the cluster has a problem: `level` in `verdict` is `ok`, `warn` or `bad`. A tenant gets no"
+                    + " problems and no figures."),
     ARCHIVE(
             "GET", "/api/cluster/archive",
             "The size of a node's archive, which stays on the node after a drain.",
@@ -339,7 +347,6 @@ public enum AdminPath {
         return AdminRouteException.unknown(switch (this) {
             case QUERY, SLICES, TRACE -> "this node has no storage: ask a storage node";
             case COST, SENT -> "this node has no archive: ask an ingest node with archive.enabled";
-            case BATCH, BATCHES -> "this node keeps no metadata of batches: ask an ingest node";
             case LETTERS, LETTER, REDRIVE, SET_ASIDE ->
                 "this node has no dead letters: ask an ingest node or a gateway";
             case SCHEMAS -> "this node has no gateway, or is still starting: ask a gateway";

@@ -1,23 +1,31 @@
 package io.openwit.cli;
 
 import io.openwit.admin.api.ClusterPage;
-import io.openwit.base.keys.HostPort;
+import io.openwit.admin.console.flow.UnitFormat;
+import io.openwit.admin.console.health.ClusterHealthPage;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
+import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /// `cluster`.
 @Command(
         name = "cluster",
-        description = "Lists the cluster's nodes as one node sees them: roles, state, load, share of rows, alarms.")
+        description = "Lists the cluster's nodes as one node sees them: roles, state, load, share of rows, alarms."
+                + " Then says whether all acknowledged rows are stored, and how far Kafka lags.")
 final class ClusterCommand extends AdminClientCommand {
     static final String PATH = "/api/cluster";
 
     private static final String FORM = "%-16s %-38s %-10s %6s %8s %7s  %-21s  %s";
+
+    @Option(names = "--check",
+            description = "Exit with 1 unless the cluster is healthy: if rows wait, a node is lost, an alarm needs"
+                    + " attention, or an ingest node's backlog is not known.")
+    private boolean check;
 
     @Override
     int run(AdminClient admin) throws CommandException, InterruptedException {
@@ -32,21 +40,27 @@ final class ClusterCommand extends AdminClientCommand {
                     member.usedPercent() + " %",
                     member.waiting(),
                     member.sharePercent() + " %",
-                    adminAddress(member.doors()),
+                    member.adminAddress(),
                     String.join(",", member.alarms().orElse(List.of()))).stripTrailing());
         }
-        return ExitCode.DONE;
+        boolean hasOnlyList = page.members().stream()
+                .anyMatch(member -> member.node().equals(page.node()) && member.program().matches("0\\.[0-8]\\..*"));
+        if (hasOnlyList) {
+            if (check) {
+                throw CommandException.failed("--check needs a node of 0.9.0 or later");
+            }
+            return ExitCode.DONE;
+        }
+        ClusterHealthPage.Page health = admin.get(PATH + "/health", ClusterHealthPage.Page.class);
+        print(health);
+        return check && !health.verdict().level().equals("ok") ? ExitCode.FAILED : ExitCode.DONE;
     }
 
-    /// An address on loopback is the same on all machines, so it gets the name of its machine.
-    static String adminAddress(Map<String, String> ports) {
-        if (!(ports.get("admin") instanceof String admin)) {
-            return "";
+    private void print(ClusterHealthPage.Page health) {
+        printLine("\n" + TerminalEscaper.line("[" + health.verdict().level() + "] " + health.verdict().sentence()));
+        health.problems().stream().skip(1).forEach(each -> printLine("Also, " + TerminalEscaper.line(each.text())));
+        if (health.kafka() instanceof ClusterHealthPage.Kafka(Long lag)) {
+            printLine("Kafka's lag is " + (lag == null ? "not known" : UnitFormat.about(lag, "record")) + ".");
         }
-        if (HostPort.isLoopback(HostPort.parse(admin).host()) && ports.get("gossip") instanceof String gossip) {
-            String machine = HostPort.parse(gossip).host();
-            return HostPort.isLoopback(machine) ? admin : admin + " on " + machine;
-        }
-        return admin;
     }
 }

@@ -24,6 +24,8 @@ import io.openwit.admin.console.flow.FlowPage;
 import io.openwit.admin.console.flow.FlowSampler;
 import io.openwit.admin.console.flow.PipelineStages;
 import io.openwit.admin.console.flow.TenantTrafficPage;
+import io.openwit.admin.console.health.ClusterHealthPage;
+import io.openwit.admin.console.health.ClusterMonitor;
 import io.openwit.admin.console.rejects.DeadLetterConsolePages;
 import io.openwit.admin.console.tail.TailPage;
 import io.openwit.base.keys.Config;
@@ -37,6 +39,7 @@ import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.TaskThread;
 import io.openwit.base.process.Wiring;
 import io.openwit.cluster.OtherStorageNodes;
+import io.openwit.cluster.gossip.ReportExchange;
 import io.openwit.config.AdminSettings;
 import io.openwit.config.rules.UnusedCoresNote;
 import io.openwit.follower.FollowerService;
@@ -44,6 +47,7 @@ import io.openwit.follower.handoff.HandoffSettings;
 import io.openwit.follower.metastore.PostgresBatchLookup;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.limits.Quota;
+import io.openwit.source.SourceSettings;
 import io.openwit.source.http.HttpSettings;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.Lake;
@@ -57,6 +61,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Connects the admin port to the components of this process, and samples the flow of rows through them.
 ///
@@ -73,6 +78,7 @@ final class AdminComponent {
     private Optional<DeadLetterConsolePages> rejects = Optional.empty();
     private Optional<IngestComponent> ingest = Optional.empty();
     private volatile Optional<Gateway> gateway = Optional.empty();
+    private Runnable lastReport = () -> {};
     private boolean hasStorage;
 
     /// @param present gives the configuration with the rules and the outputs that are in force
@@ -182,18 +188,52 @@ final class AdminComponent {
                 quotas,
                 tenant -> gateway.map(own -> own.admission().connections(tenant)).orElse(0L));
         FlowSampler sampler = new FlowSampler(parts, cluster.state()::state, wiring.clocks(), wiring.telemetry());
+        Optional<ReportExchange> reports = cluster.reports();
+        ClusterMonitor monitor = new ClusterMonitor(
+                cluster.page()::members, node -> reports.flatMap(others -> others.find(node)),
+                (text, isLast) -> reports.ifPresent(others -> others.send(text, isLast)),
+                wiring.tls().server(AdminSettings.ADMIN_TLS).isPresent(), wiring.clocks());
+        ClusterHealthPage health = show(monitor);
         boolean hasHttpTls = wiring.tls().server(HttpSettings.HTTP_TLS).isPresent();
         routes().add(AdminPath.FLOW,
                 new FlowPage(sampler, wiring.config(), started, hasHttpTls,
-                        UnusedCoresNote.ofProcess(wiring.config()).stream().toList(), () -> status(cluster)));
+                        UnusedCoresNote.ofProcess(wiring.config()).stream().toList(), () -> status(cluster),
+                        caller -> reports.map(_ -> health.verdict(caller))));
         routes().add(AdminPath.FLOW_HISTORY, new FlowHistoryPage(sampler));
         routes().add(AdminPath.FLOW_NODES, new ClusterFlowPage(otherNodes(postgres), wiring.clocks()));
         if (parts.hasGateway()) {
             routes().add(AdminPath.TENANTS, new TenantTrafficPage(sampler));
         }
         StepperThreads.Group thread = wiring.threads();
-        thread.start("flow-watch", sampler.job());
+        thread.start("flow-watch", sampler.job(() -> monitor.report(sampler.summary(sources()), false)));
+        lastReport = () -> reports.ifPresent(_ -> {
+            sampler.sample();
+            monitor.report(sampler.summary(sources()), true);
+        });
         return thread;
+    }
+
+    private ClusterHealthPage show(ClusterMonitor monitor) {
+        ClusterHealthPage health = new ClusterHealthPage(monitor);
+        routes().add(AdminPath.CLUSTER_HEALTH, health);
+        if (ingest.isEmpty()) {
+            List.of(AdminPath.BATCH, AdminPath.BATCHES).forEach(path -> routes().add(path, request -> {
+                throw health.referToIngestNode(request);
+            }));
+        }
+        return health;
+    }
+
+    private List<String> sources() {
+        boolean hasKafka = wiring.role().hasGateway() && wiring.get(SourceSettings.KAFKA_ENABLED);
+        return Stream.of("grpc", "http", "kafka")
+                .filter(name -> name.equals("kafka") ? hasKafka : wiring.ports().addresses().containsKey(name))
+                .toList();
+    }
+
+    /// Tells the other members which rows stay in the WAL. Call this when its followers have stopped.
+    void sendLastReport() {
+        lastReport.run();
     }
 
     /// An embedded Postgres has no other nodes.

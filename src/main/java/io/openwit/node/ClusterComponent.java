@@ -25,6 +25,7 @@ import io.openwit.cluster.control.ControlPlane;
 import io.openwit.cluster.control.ControlPlaneStore;
 import io.openwit.cluster.control.NodeOverloadThresholds;
 import io.openwit.cluster.control.PostgresControlPlaneStore;
+import io.openwit.cluster.gossip.ReportExchange;
 import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.GossipConfigCheck;
 import io.openwit.follower.metastore.ArchiveTables;
@@ -185,12 +186,22 @@ final class ClusterComponent {
         outOfReach = nodes;
     }
 
+    /// Empty if this node belongs to no cluster.
+    Optional<ReportExchange> reports() {
+        return gossip.map(GossipComponent::reports);
+    }
+
+    /// Call this after [#follow].
+    ClusterPage page() {
+        // The lambdas read their fields at each call, because the gateway and the control plane start later.
+        return new ClusterPage(
+                wiring.get(NodeSettings.NODE_ID_KEY), view, node -> outOfReach.test(node), drain, store,
+                () -> wakeControl.run(), wiring.telemetry().audit());
+    }
+
     /// Adds the pages about the members and their archives. Call this after [#follow].
     void addPagesTo(AdminServer routes) {
-        // The lambdas read their fields at each call, because the gateway and the control plane start later.
-        new ClusterPage(
-                wiring.get(NodeSettings.NODE_ID_KEY), view, node -> outOfReach.test(node), drain, store,
-                () -> wakeControl.run(), wiring.telemetry().audit()).addTo(routes);
+        page().addTo(routes);
         routes.add(AdminPath.ARCHIVE, new ArchiveSizePage(wiring, archives));
     }
 

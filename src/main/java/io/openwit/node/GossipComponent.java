@@ -13,9 +13,11 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.cluster.KnownMembersFile;
 import io.openwit.cluster.LocalMemberDescription;
+import io.openwit.cluster.LostNodeAlarm;
 import io.openwit.cluster.gossip.GossipSecret;
 import io.openwit.cluster.gossip.HostResolver;
 import io.openwit.cluster.gossip.Membership;
+import io.openwit.cluster.gossip.ReportExchange;
 import io.openwit.config.ClusterSettings;
 import io.openwit.config.rules.GossipConfigCheck;
 import java.io.IOException;
@@ -102,7 +104,11 @@ final class GossipComponent {
             stop();
             throw CommandException.failed(String.valueOf(e.getMessage()), e);
         }
-        announcing.start("gossip-state", Job.every(ANNOUNCE_INTERVAL, wiring.clocks(), this::announce));
+        LostNodeAlarm lostNodes = new LostNodeAlarm(wiring.telemetry().alarms());
+        announcing.start("gossip-state", Job.every(ANNOUNCE_INTERVAL, wiring.clocks(), () -> {
+            lostNodes.check(view());
+            announce();
+        }));
         saving.start("gossip-members", Job.every(SAVE_INTERVAL, wiring.clocks(), file::step));
     }
 
@@ -129,6 +135,10 @@ final class GossipComponent {
     /// All members that this node knows.
     ClusterView view() {
         return membership.view();
+    }
+
+    ReportExchange reports() {
+        return membership.reports();
     }
 
     /// The other processes that answer this one while it joins the cluster.

@@ -160,11 +160,14 @@ final class IngestComponent {
 
     /// Accepts no further batches, and lets the followers catch up while they make progress. Then ends the threads and
     /// seals the WAL.
-    void stop() {
+    ///
+    /// @param beforeClose runs when the followers have stopped
+    void stop(Runnable beforeClose) {
         node.stopAdmission();
         // Storage and Postgres refuse a process that was replaced, so its followers never catch up.
         boolean haveFollowersEnded = followers().stop(!node.fencing().hasEnded());
         if (ofWal.stop() && haveFollowersEnded) {
+            beforeClose.run();
             followers().close(node::close);
         } else {
             // Files that a thread still uses must not be closed. The next start recovers the WAL as after a crash.

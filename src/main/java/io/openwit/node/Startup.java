@@ -261,7 +261,7 @@ final class Startup {
                 wiring, reloaded::config, metadata, storage, buckets, objects, cluster::liveIngestNodes);
         buckets.applyNotes();
         IngestComponent ingest = new IngestComponent(wiring, memory, metadata, followers, gateways, erasure);
-        shutdownSteps.add("ingest node", ingest::stop);
+        shutdownSteps.add("ingest node", () -> ingest.stop(admin::sendLastReport));
         metadata.noteEpoch(ingest.node().epoch());
         followerLag = ingest.followers()::lagBytes;
         admin.show(ingest);

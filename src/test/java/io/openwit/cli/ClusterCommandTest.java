@@ -2,6 +2,8 @@ package io.openwit.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.openwit.admin.AdminPageJson;
+import io.openwit.admin.api.ClusterPage;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +16,8 @@ class ClusterCommandTest {
         "m2.example:9600, m2.example:7946, m2.example:9600"
     })
     void anAdminAddressOnLoopbackNamesItsMachine(String admin, String gossip, String shown) {
-        assertThat(ClusterCommand.adminAddress(Map.of("admin", admin, "gossip", gossip))).isEqualTo(shown);
+        Map<String, ?> member = Map.of("doors", Map.of("admin", admin, "gossip", gossip));
+
+        assertThat(AdminPageJson.as(ClusterPage.Shown.class, member).adminAddress()).isEqualTo(shown);
     }
 }

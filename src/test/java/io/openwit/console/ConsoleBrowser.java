@@ -73,6 +73,13 @@ final class ConsoleBrowser implements AutoCloseable {
         run("screenshot", Files.createDirectories(SCREENSHOTS).resolve(name + ".png").toString());
     }
 
+    void saveInBothThemes(String name) throws IOException {
+        for (String theme : List.of("dark", "light")) {
+            run("evaluate", "document.documentElement.dataset.theme = '" + theme + "'");
+            saveScreenshot(name + "-" + theme);
+        }
+    }
+
     @Override
     public void close() throws IOException, InterruptedException {
         List<ProcessHandle> browser = driver.descendants().toList();

@@ -157,7 +157,7 @@ class ConsoleTest {
                 browser.sees(".note", "would leave out 1 error");
                 assertThat(browser.sees(".total", "received")).contains("in 1 row");
                 assertThat(browser.sees(".costs", "Would send: Log pattern")).contains("<img src=*");
-                saveInBothThemes("cost");
+                browser.saveInBothThemes("cost");
                 assertThat(browser.run("evaluate", "document.querySelector('textarea').value").asText())
                         .isEqualTo("cap: [{signal: logs, by: [\"log_pattern(body)\"], per_minute: 1}]");
                 browser.run("fill", "textarea", "select:\n  min_severity: FATAL");
@@ -166,7 +166,7 @@ class ConsoleTest {
                 browser.sees(".heading", "It reaches back");
                 browser.run("open", capping.url("admin", "/") + "#/flow");
                 browser.sees("[data-stage=archive]", "reaches back");
-                saveInBothThemes("flow-with-output");
+                browser.saveInBothThemes("flow-with-output");
                 browser.run("open", capping.url("admin", "/") + "#/find?id=" + TRACE);
                 browser.sees(".badge", "partly confirmed");
                 assertThat(browser.sees("pre", "--left-out")).contains("--from ", "--to ");
@@ -268,13 +268,13 @@ class ConsoleTest {
 
     @Test
     void tokenOfALinkReplacesTheViewerUnlessItCannotBeSent() throws Exception {
-        open("backlog", "acme");
+        open("cluster", "acme");
         browser.sees("main", "Nodes of the cluster");
 
-        browser.run("evaluate", "location.hash = '#/backlog?token=" + OPERATOR + "'");
+        browser.run("evaluate", "location.hash = '#/cluster?token=" + OPERATOR + "'");
         browser.sees("button", "Drain");
 
-        open("backlog", "%E2%82%AC");
+        open("cluster", "%E2%82%AC");
         browser.sees("button", "Drain");
     }
 
@@ -310,13 +310,13 @@ class ConsoleTest {
 
         browser.clicks(".row summary");
         assertThat(browser.sees(".row[open] dd", "Card.charge")).isEqualTo(STACK);
-        saveInBothThemes("find-words");
+        browser.saveInBothThemes("find-words");
         browser.clicks(".row[open] .facts div:has-text('trace') a");
 
         assertThat(browser.sees(".waterfall .row[open]", "failed"))
                 .contains("error: no money", STACK, "card.kind", "resource: service.name");
         assertThat(browser.sees(".waterfall .row:not([open])", "")).contains("order", "2 s");
-        saveInBothThemes("find-trace");
+        browser.saveInBothThemes("find-trace");
     }
 
     @Test
@@ -350,7 +350,7 @@ class ConsoleTest {
         browser.sees("[data-signal=traces] .excerpt", MARKUP);
         browser.sees("[data-signal=logs]", "1 log record");
         assertThat(marks("[data-signal=traces] summary")).containsExactly("onerror", "Shop.pay");
-        saveInBothThemes("find-spans");
+        browser.saveInBothThemes("find-spans");
 
         browser.clicks("[data-signal=traces] summary");
         browser.clicks(".row[open] .facts div:has-text('trace') a");
@@ -436,7 +436,7 @@ class ConsoleTest {
         browser.run("drag", ".u-over", "0.6", "0.9");
         browser.sees("h2", "200 log records");
         assertThat(browser.run("url").asText()).contains("from=" + DAY + "+14%3A24", "to=" + DAY + "+22%3A00");
-        saveInBothThemes("find-dragged");
+        browser.saveInBothThemes("find-dragged");
 
         for (String time : List.of("yesterday", "2026-02-30 10:00", "2026-01-01') or (true")) {
             open("find?from=" + time, OPERATOR);
@@ -470,13 +470,6 @@ class ConsoleTest {
     private static List<String> marks(String within) throws IOException {
         String texts = "[...document.querySelectorAll(`" + within + " mark`)].map(mark => mark.textContent)";
         return List.of(JSON.treeToValue(browser.run("evaluate", texts), String[].class));
-    }
-
-    private static void saveInBothThemes(String name) throws IOException {
-        for (String theme : List.of("dark", "light")) {
-            browser.run("evaluate", "document.documentElement.dataset.theme = '" + theme + "'");
-            browser.saveScreenshot(name + "-" + theme);
-        }
     }
 
     @Test
@@ -513,10 +506,12 @@ class ConsoleTest {
         browser.run("press", "Enter");
 
         assertThat(browser.sees("main", "Example")).doesNotContain("Send again");
-        for (String view : List.of("Tenants", "Backlog")) {
+        for (String view : List.of("Tenants", "Cluster")) {
             browser.clicks("nav >> text=" + view);
             assertThat(browser.sees("main:has(td)", view)).doesNotContain("acme", "Drain");
         }
+        browser.clicks("nav >> text=Backlog");
+        assertThat(browser.sees("main", "rows of all tenants")).doesNotContain("acme");
         assertThat(browser.problems()).singleElement().asString().contains("401");
     }
 
@@ -524,7 +519,7 @@ class ConsoleTest {
     void noViewIsWiderThanAPhoneOrADesktop() throws Exception {
         Map<String, String> marks = Map.of(
                 "flow", ".uplot", "find", "td", "rejects", "td", "tail", ".row", "sql", ".uplot", "backlog", "td",
-                "tenants?tenant=acme", "summary", "tenants?tenant=" + "w".repeat(60), "h2");
+                "cluster", "td", "tenants?tenant=acme", "summary", "tenants?tenant=" + "w".repeat(60), "h2");
         for (Map.Entry<String, String> view : marks.entrySet()) {
             open(view.getKey(), OPERATOR);
             browser.sees(view.getValue(), "");

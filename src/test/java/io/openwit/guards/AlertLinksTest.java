@@ -37,7 +37,7 @@ class AlertLinksTest {
 
         assertThat(String.join("|", inRules("alarm=~\"([^\"]+)\"")).split("\\|"))
                 .isNotEmpty()
-                .allMatch(alarm -> reference.contains("\n| `" + alarm + "` |"));
+                .allMatch(alarm -> reference.contains("\n| `" + alarm.replace(":.*", ":NODE") + "` |"));
     }
 
     private static List<String> inRules(String regex) throws IOException {

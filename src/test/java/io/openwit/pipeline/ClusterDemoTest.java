@@ -76,6 +76,14 @@ class ClusterDemoTest {
             List<ProcessHandle> named = Pattern.compile("(?m)^\\S+ +(\\d+)( +http.*\\.yaml)?$").matcher(out).results()
                     .flatMap(line -> ProcessHandle.of(Long.parseLong(line.group(1))).stream()).toList();
             assertThat(named).as(out + Files.readString(directory.resolve("demo.err"))).hasSize(7);
+            String page = out.replaceFirst("(?s).*the cluster's page: (\\S+)/#/cluster.*", "$1");
+            await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> assertThat(
+                    Ended.openwit(directory, "cluster", "--url", page).out()).contains("Kafka's lag is"));
+            String storage = out.replaceFirst("(?s).*\\nstorage +\\d+ +(\\S+).*", "$1");
+            String ofKafka = "select count(*) from traces where tenant = 'default'";
+            String before = Ended.openwit(directory, "query", "--url", storage, ofKafka).out();
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> !Ended.openwit(directory, "query", "--url", storage, ofKafka).out().equals(before));
             List<ProcessHandle> descendants = demo.descendants().toList();
 
             assertThat(isKilled ? demo.toHandle().destroyForcibly() : demo.toHandle().destroy()).isTrue();

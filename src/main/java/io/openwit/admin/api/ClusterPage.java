@@ -3,6 +3,7 @@ package io.openwit.admin.api;
 import io.openwit.admin.AdminPath;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminServer;
+import io.openwit.base.keys.HostPort;
 import io.openwit.base.model.ClusterView;
 import io.openwit.base.model.ClusterView.SeenMember;
 import io.openwit.base.model.DrainCommandRecord;
@@ -54,7 +55,23 @@ public record ClusterPage(
     public record Shown(
             String node, List<String> roles, String state, boolean alive, int usedPercent, int waiting,
             double sharePercent, String heard, Map<String, String> doors, long epoch, String program,
-            Optional<List<String>> waitsFor, Optional<List<String>> alarms, Optional<Boolean> drained) {}
+            Optional<List<String>> waitsFor, Optional<List<String>> alarms, Optional<Boolean> drained) {
+
+        /// An address on loopback is the same on all machines, so it gets the name of its machine.
+        public String adminAddress() {
+            return doors.getOrDefault("admin", "") + adminMachine().map(machine -> " on " + machine).orElse("");
+        }
+
+        /// The node's machine, if its admin port can be reached only there while gossip reaches further.
+        public Optional<String> adminMachine() {
+            return host("admin").filter(HostPort::isLoopback).flatMap(_ -> host("gossip"))
+                    .filter(machine -> !HostPort.isLoopback(machine));
+        }
+
+        private Optional<String> host(String port) {
+            return Optional.ofNullable(doors.get(port)).map(address -> HostPort.parse(address).host());
+        }
+    }
 
     public void addTo(AdminServer routes) {
         routes.add(AdminPath.CLUSTER, _ -> members());
@@ -62,7 +79,7 @@ public record ClusterPage(
         routes.add(AdminPath.UNDRAIN, request -> drain(request, false));
     }
 
-    private Members members() {
+    public Members members() {
         ClusterView seen = view.get();
         IngestRoutingExclusions exclusions = RoutingPlanner.plan(seen);
         Optional<String> leader = seen.alive().stream()
@@ -90,7 +107,7 @@ public record ClusterPage(
     private static String state(SeenMember seen, IngestRoutingExclusions exclusions, List<Set<NodeId>> failing) {
         Member member = seen.member();
         if (!seen.alive()) {
-            return member.state() == MemberState.LEAVING ? "stopped" : "lost";
+            return seen.isLost() ? "lost" : "stopped";
         }
         if (member.state() == MemberState.DRAINING) {
             return member.waiting() == 0 ? "drained" : "draining";

@@ -11,7 +11,12 @@ public record ClusterView(List<SeenMember> members) {
     ///
     /// @param alive false if the member has left, or has not answered for some seconds
     /// @param lastSeenNanos when this node last heard from the member, in nanoseconds since 1970
-    public record SeenMember(Member member, boolean alive, long lastSeenNanos) {}
+    public record SeenMember(Member member, boolean alive, long lastSeenNanos) {
+        /// Whether the member is away without a clean stop.
+        public boolean isLost() {
+            return !alive && member.state() != MemberState.LEAVING;
+        }
+    }
 
     public ClusterView {
         members = List.copyOf(members);

@@ -52,4 +52,9 @@ public record Member(
         roles = Set.copyOf(roles);
         ports = Map.copyOf(ports);
     }
+
+    public Member leaving() {
+        return new Member(
+                node, epoch, roles, ports, MemberState.LEAVING, capacity, waiting, plan, protocol, program, health);
+    }
 }

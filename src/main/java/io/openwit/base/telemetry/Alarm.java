@@ -283,6 +283,11 @@ public enum Alarm {
     NODE_BUSY("node-busy", INFO,
             "A node has reached `control_plane.monitoring.thresholds.queue_depth_warning`. It still gets work.",
             "If it happens often, start another ingest node."),
+    NODE_LOST("node-lost:", "NODE", WARNING,
+            "The node in the name does not answer gossip, and was not stopped cleanly. The alarm ends when the node"
+                    + " returns, or after an hour.",
+            "Start the node on its data directory, or repair its network. If its machine is gone, see"
+                    + " docs/recovery.md#a-lost-node."),
     NODE_OVERLOADED("node-overloaded", WARNING,
             "An ingest node has reached the critical queue depth or the memory percentage of"
                     + " `control_plane.monitoring.thresholds`. It gets no new work, unless half of the nodes are left"

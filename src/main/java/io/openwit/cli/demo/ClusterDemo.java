@@ -57,6 +57,7 @@ public final class ClusterDemo {
         Stopwatch start = Stopwatch.createStarted();
         cluster.start();
         print("the nodes have found each other by gossip (%.1f s); warming up …", seconds(start));
+        printPage();
         try {
             finish(send(options -> options.maxRequests(WARM_UP_REQUESTS)));
             awaitDelivery(INGEST_1, INGEST_2);
@@ -188,6 +189,11 @@ public final class ClusterDemo {
         print("  kill -9 %d", cluster.node(INGEST_2).process().pid());
         print("  ./openwit cluster --config %s", cluster.node(GATEWAY).configuration);
         print("  ./openwit run --config %s   # end this node yourself", cluster.node(INGEST_2).configuration);
+        printPage();
+    }
+
+    private void printPage() {
+        print("the cluster's page: %s/#/cluster", cluster.node(DemoCluster.CONTROL).admin.url());
     }
 
     private static double seconds(Stopwatch watch) {

@@ -9,6 +9,7 @@ import io.openwit.cli.client.ClientExportRequest;
 import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.cli.load.LoadOptions;
+import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.wire.encoding.ByteSink;
@@ -18,19 +19,21 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
 /// Light traffic that gives each view of the console something to show. A few tenants send [ShopRequestGenerator]
-/// through the gRPC and HTTP sources, at rates that rise and fall, and repeat some requests. Used by one thread.
+/// through gRPC and HTTP, at rates that rise and fall, and repeat some requests. With a broker, the default tenant sends
+/// through Kafka. Used by one thread.
 public final class ShopTraffic implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShopTraffic.class.getName());
     private static final long TICK_NANOS = 250_000_000L;
@@ -53,9 +56,7 @@ public final class ShopTraffic implements AutoCloseable {
     private final ShopRequestGenerator requests = new ShopRequestGenerator(random);
     private final OtlpJsonTranscoder transcoder = new OtlpJsonTranscoder();
     private final ByteSink protobuf = new ByteSink(ByteSink.MAX_BYTES);
-    private final OtlpClientSender grpc;
-    private final OtlpClientSender http;
-    private final List<Client> clients;
+    private final List<Client> clients = new ArrayList<>();
     private long ticks;
 
     /// @param peakOrders in one tick
@@ -65,13 +66,17 @@ public final class ShopTraffic implements AutoCloseable {
     /// @param ports of a node that has the [#settings]: names and their HOST:PORT
     public ShopTraffic(Map<String, String> ports, Clocks clocks) {
         this.clocks = clocks;
-        Executor threads = Thread::startVirtualThread;
-        grpc = LoadOptions.to("grpc://" + ports.get("grpc"), LoadOptions.Protocol.GRPC).openSender(clocks, threads);
-        http = LoadOptions.to("http://" + ports.get("http"), LoadOptions.Protocol.HTTP).openSender(clocks, threads);
-        clients = List.of(
-                new Client(new TenantId("shop"), grpc, 14, 360),
-                new Client(new TenantId("mobile"), http, 6, 148),
-                new Client(new TenantId("billing"), http, 4, 1_000));
+        clients.add(new Client(new TenantId("shop"), open(ports, Protocol.GRPC), 14, 360));
+        clients.add(new Client(new TenantId("mobile"), open(ports, Protocol.HTTP), 6, 148));
+        clients.add(new Client(new TenantId("billing"), open(ports, Protocol.HTTP), 4, 1_000));
+        if (ports.containsKey(Protocol.KAFKA.label())) {
+            clients.add(new Client(TenantId.DEFAULT, open(ports, Protocol.KAFKA), 10, 240));
+        }
+    }
+
+    private OtlpClientSender open(Map<String, String> ports, Protocol protocol) {
+        return LoadOptions.to(Objects.requireNonNull(ports.get(protocol.label())), protocol)
+                .openSender(clocks, Thread::startVirtualThread);
     }
 
     /// Writes the quotas to a file in the directory, and returns the settings that the node needs.
@@ -120,7 +125,9 @@ public final class ShopTraffic implements AutoCloseable {
         // The sender may still read the body after a time-out, so the body is a copy.
         ByteBuffer body = ByteBuffer.wrap(Arrays.copyOf(protobuf.array(), protobuf.length()));
         ClientExportRequest export = new ClientExportRequest(signal, Optional.of(client.tenant), body, false);
-        for (int copies = random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
+        // Logs in a second Kafka record would be stored again.
+        boolean mayRepeat = !client.tenant.equals(TenantId.DEFAULT);
+        for (int copies = mayRepeat && random.nextDouble() < REPEATED ? 2 : 1; copies > 0; copies--) {
             // A visitor may drain the node in the console, which then shows the throttling.
             if (!(client.sender.send(export, TIMEOUT_NANOS) instanceof ClientSendResult.Acknowledged)) {
                 LOG.log(Level.FINE, "request not acknowledged: tenant={0}", client.tenant);
@@ -130,7 +137,6 @@ public final class ShopTraffic implements AutoCloseable {
 
     @Override
     public void close() {
-        grpc.close();
-        http.close();
+        clients.forEach(client -> client.sender.close());
     }
 }

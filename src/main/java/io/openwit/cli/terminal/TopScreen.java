@@ -100,6 +100,8 @@ public final class TopScreen {
     }
 
     private void head(FlowPageResponse flow) {
+        flow.cluster().ifPresent(
+                all -> wrap("[" + safe(all.level()) + "] ", "cluster: " + all.sentence(), Integer.MAX_VALUE));
         Instant now = Instant.parse(flow.time());
         Duration uptime = Duration.between(Instant.parse(flow.started()), now);
         add("%s  %s %s  %s  up %s  %s UTC".formatted(

@@ -9,7 +9,9 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Metrics;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -28,6 +30,7 @@ final class KnownMembers {
     private final Clocks clocks;
     private final Metrics metrics;
     private final Map<NodeId, Known> members = new TreeMap<>();
+    private final Map<NodeId, ReportExchange.Received> reports = new HashMap<>();
 
     /// One member.
     ///
@@ -55,6 +58,7 @@ final class KnownMembers {
                         new Object[] {member.node(), address, member.epoch(), newest});
                 return;
             }
+            reports.remove(member.node());
         }
         if (known == null || !known.alive() || !known.start().equals(start)) {
             LOG.log(Level.INFO, "node joined: node={0} address={1} epoch={2} state={3}",
@@ -62,6 +66,14 @@ final class KnownMembers {
         }
         members.put(member.node(), new Known(member, start, address, true, clocks.wallNanos(), 0));
         count();
+    }
+
+    /// A member has said that it leaves. After a quick stop, that message overtakes the change of its description.
+    synchronized void markLeaving(String start) {
+        members.replaceAll((_, known) -> known.start().equals(start)
+                ? new Known(known.member().leaving(), start, known.address(), known.alive(), known.lastSeenNanos(),
+                        known.lostNanos())
+                : known);
     }
 
     /// A member has left or does not answer. Does nothing if a newer start has replaced it.
@@ -88,6 +100,19 @@ final class KnownMembers {
                 : known);
     }
 
+    /// Ignores the report of an unknown or replaced start.
+    synchronized void onReport(String start, String text) {
+        members.forEach((node, known) -> {
+            if (known.start().equals(start)) {
+                reports.put(node, new ReportExchange.Received(text, clocks.monotonicNanos()));
+            }
+        });
+    }
+
+    synchronized Optional<ReportExchange.Received> findReport(NodeId node) {
+        return Optional.ofNullable(reports.get(node));
+    }
+
     /// @param self the start of this node itself, which is always alive
     synchronized ClusterView view(String self) {
         forget();
@@ -107,6 +132,7 @@ final class KnownMembers {
                     .max(Comparator.comparingLong(known -> now - known.lostNanos()))
                     .ifPresent(oldest -> members.remove(oldest.member().node()));
         }
+        reports.keySet().retainAll(members.keySet());
     }
 
     private void count() {

@@ -78,6 +78,7 @@ public final class Membership {
     private final SeedAddresses seeds;
     private final MemberDiscovery discovery;
     private final IsolatedNodeWatch isolationWatch;
+    private final ReportExchange reports;
     private final String start;
     private volatile Member self;
     private volatile boolean isSearching;
@@ -116,6 +117,8 @@ public final class Membership {
                 (to, message) -> transport.send(to, message).subscribe(), clocks);
         isolationWatch =
                 new IsolatedNodeWatch(address, seeds, discovery, authenticator::mismatch, clocks, telemetry.alarms());
+        reports = new ReportExchange(
+                start, addresses.values(), members, (to, message) -> transport.send(to, message).subscribe());
         members.alive(self, start, address);
     }
 
@@ -125,6 +128,9 @@ public final class Membership {
     }
 
     private Optional<Message> inspect(Message message) {
+        if (reports.receive(message)) {
+            return Optional.empty();
+        }
         String sender = message.sender();
         if (sender != null) {
             members.onPacket(sender);
@@ -216,6 +222,10 @@ public final class Membership {
         return members.view(start);
     }
 
+    public ReportExchange reports() {
+        return reports;
+    }
+
     /// The other processes that are alive. Unlike the [#view], this has all starts of a node.
     public List<Member> others() {
         return List.copyOf(others.values());
@@ -283,6 +293,7 @@ public final class Membership {
             if (event.isRemoved()) {
                 lost(event, "does not answer");
             } else if (event.isLeaving()) {
+                members.markLeaving(id);
                 lost(event, "has left");
             } else if (event.newMetadata() != null) {
                 try {

@@ -83,6 +83,19 @@ class MembershipTest {
         assertThat(n1.seen("n3").alive()).isFalse();
     }
 
+    @Test
+    void aMemberThatLeavesBeforeItHasAnnouncedItsStopIsNotLost() throws IOException {
+        TestMember n1 = with(TestMember.start("n1"));
+        TestMember n2 = with(TestMember.start("n2", n1.port()));
+        awaitAlive("n1.1", "n2.1");
+
+        started.remove(n2);
+        n2.leave();
+
+        await().atMost(LIMIT).until(() -> !n1.seen("n2").alive());
+        assertThat(n1.seen("n2").isLost()).isFalse();
+    }
+
     /// Computed from the timers, because a measured time would depend on the machine.
     @Test
     void theTimersLetThreeMembersNoticeALossWithinFourSeconds() {

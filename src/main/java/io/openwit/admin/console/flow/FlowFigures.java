@@ -59,7 +59,12 @@ public record FlowFigures(
             RowRates rates,
             Map<String, SourceFlow> sources,
             Map<String, Double> refusals,
-            Map<String, TenantFlow> tenants) {}
+            Map<String, TenantFlow> tenants) {
+
+        GatewayFlow withoutTenants() {
+            return new GatewayFlow(load, memoryShare, balance, overdueRows, rates, sources, refusals, Map.of());
+        }
+    }
 
     /// @param lagRecords of all Kafka partitions of this node; empty for other sources, or if a lag is unknown
     record SourceFlow(double rowsPerSecond, double bytesPerSecond, OptionalDouble lagRecords) {}

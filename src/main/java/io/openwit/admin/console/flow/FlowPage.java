@@ -1,5 +1,6 @@
 package io.openwit.admin.console.flow;
 
+import io.openwit.admin.AdminCaller;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
 import io.openwit.admin.NodeReadiness;
@@ -32,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// @param hasHttpTls whether the OTLP/HTTP source uses TLS
 /// @param notes see [FlowPageResponse#notes]
 public record FlowPage(FlowSampler sampler, Config config, Instant started, boolean hasHttpTls, List<String> notes,
-        Supplier<NodeReadiness> status)
+        Supplier<NodeReadiness> status, Function<AdminCaller, Optional<FlowPageResponse.Judgement>> cluster)
         implements
             AdminRoute {
     private static final Set<String> ALL_INTERFACES = Set.of("0.0.0.0", "::");
@@ -69,7 +71,7 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
                 new FlowPageResponse.Asker(tenant, tenant == null, config.get(AccessSettings.AUTHENTICATION)),
                 has(sampler.stages),
                 httpUrl(node, request.host()),
-                new FlowPageResponse.Judgement(verdict.level().label(), verdict.sentence(), verdict.stage()),
+                verdict.judgement(),
                 balance.orElse(null),
                 rates.orElse(null),
                 flow.gateway().map(gateway -> sources(gateway, node)).orElse(List.of()),
@@ -83,7 +85,8 @@ public record FlowPage(FlowSampler sampler, Config config, Instant started, bool
                                 alarm.getKey(), alarm.getValue(), Alarm.ofName(alarm.getKey()).remedy()))
                         .toList(),
                 sampler.metrics.archiveReachSeconds.get(),
-                tenant == null ? notes : List.of());
+                tenant == null ? notes : List.of(),
+                cluster.apply(request.caller()));
     }
 
     private FlowPageResponse.Has has(PipelineStages stages) {

@@ -4,6 +4,7 @@ import io.openwit.admin.console.flow.FlowFigures.Load;
 import io.openwit.admin.console.flow.FlowFigures.RowRates;
 import io.openwit.base.telemetry.RowOutcomeCounts;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The answer of `/api/flow`; [FlowFigures] explains the figures. A stage is null if the node lacks it or the caller is
@@ -12,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 /// @param doors the sources; named `doors` because it is a released JSON field
 /// @param archiveReachSeconds how far back the archive on the node's disk reaches; 0 without one, or if it is empty
 /// @param notes advice for the operator that is no alarm
+/// @param cluster the verdict on the whole cluster; empty if the node belongs to none
 public record FlowPageResponse(
         String node, String role, String version, String state, boolean ready, String time, String started,
         Asker viewer, Has has, @Nullable String httpUrl, Judgement verdict, @Nullable RowOutcomeCounts balance,
         @Nullable RowRates rates, List<SourceStage> doors, @Nullable GatewayStage gateway, @Nullable WalStage wal,
         List<FollowerStage> followers, @Nullable StorageStage storage, List<Standing> alarms,
-        double archiveReachSeconds, List<String> notes) {
+        double archiveReachSeconds, List<String> notes, Optional<Judgement> cluster) {
     record Asker(@Nullable String tenant, boolean operator, boolean authenticated) {}
 
     record Has(boolean gateway, boolean wal, boolean storage, boolean batches, boolean kafka, boolean letters) {}

@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -79,11 +80,21 @@ public final class FlowSampler {
         alarms = new SampledAlarms(clocks, telemetry.alarms());
     }
 
-    public Job job() {
-        return Job.every(Duration.ofNanos(SAMPLE_NANOS), clocks, this::sample);
+    /// @param afterSample may call [#summary]
+    public Job job(Runnable afterSample) {
+        return Job.every(Duration.ofNanos(SAMPLE_NANOS), clocks, () -> {
+            sample();
+            afterSample.run();
+        });
     }
 
-    private void sample() {
+    /// The latest sample for the other members.
+    public FlowSummary summary(List<String> enabledSources) {
+        return FlowSummary.of(
+                Objects.requireNonNull(latest).figures, enabledSources, (int) metrics.kafkaPartitions.get());
+    }
+
+    public synchronized void sample() {
         long now = clocks.monotonicNanos();
         FlowFigures figures = reader.read(now, state.get());
         alarms.updateAlarms(figures);

@@ -8,6 +8,10 @@ import org.jspecify.annotations.Nullable;
 /// @param cause the same for two verdicts that differ only in their figures
 /// @param stage the culprit: `gateway`, `wal`, `storage` or the name of a follower; null if there is none
 record FlowVerdict(Grade level, String cause, String sentence, @Nullable String stage) {
+    FlowPageResponse.Judgement judgement() {
+        return new FlowPageResponse.Judgement(level.label(), sentence, stage);
+    }
+
     /// From the least to the most urgent.
     enum Grade {
         IDLE,

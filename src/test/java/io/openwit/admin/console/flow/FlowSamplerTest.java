@@ -50,14 +50,15 @@ class FlowSamplerTest {
                     true, Optional.empty(), () -> List.of(HANDOFF), false,
                     () -> Map.of(ACME, new Quota(Quota.UNLIMITED, 500, 2, 7)), _ -> 3),
             () -> MemberState.READY, clocks, telemetry);
-    private final Job sampling = watch.job();
+    private final Job sampling = watch.job(() -> {});
     private final FlowPage flow;
 
     FlowSamplerTest() throws ConfigException {
         ConfigOverrides overrides = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
         Config config = ConfigReader.read(Optional.empty(), overrides, _ -> null, _ -> List.of());
         flow = new FlowPage(watch, config, Instant.EPOCH, false, List.of(), () -> new NodeReadiness(
-                true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true, List.of()));
+                true, "ready", Optional.empty(), "n1", "gateway", Map.of("http", "0.0.0.0:4318"), true, List.of()),
+                _ -> Optional.empty());
     }
 
     private void accept(TenantId tenant, int rows) {
@@ -89,6 +90,18 @@ class FlowSamplerTest {
 
         seconds(20, () -> accept(ACME, 1));
         assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void theSummaryForOtherMembersNamesNoTenant() throws Exception {
+        seconds(12, () -> {
+            accept(ACME, 1);
+            accept(OTHER, 900);
+            metrics.requestRefused("http", OTHER, "overload");
+        });
+
+        assertThat(ask(flow, null).get("verdict").toString()).contains("globex");
+        assertThat(watch.summary(List.of()).toString()).contains("throttled").doesNotContain("globex", "acme");
     }
 
     @Test

@@ -1,0 +1,70 @@
+package io.openwit.admin.console.flow;
+
+import io.openwit.admin.console.flow.FlowFigures.FollowerFlow;
+import io.openwit.admin.console.flow.FlowFigures.GatewayFlow;
+import io.openwit.admin.console.flow.FlowFigures.StorageFlow;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.follower.FollowerDescription;
+import io.openwit.follower.metastore.MetastoreService;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The figures that a node sends to the other members. They name no tenant, because gossip is not encrypted. Rates are
+/// rows per second, and a stage that the node lacks is null.
+///
+/// @param trouble the node's verdict without its alarms and its drain; null if all is well
+/// @param sources the rate of each
+/// @param kafkaLag the records of the node's partitions; null if it has none, or if their lag is unknown
+/// @param delivery to storage, or to the outputs on a node without storage
+public record FlowSummary(
+        FlowPageResponse.@Nullable Judgement trouble, Map<String, Double> sources, int kafkaPartitions,
+        @Nullable Long kafkaLag, @Nullable Double walRate, @Nullable Backlog delivery, @Nullable Backlog postgres,
+        @Nullable Double storageRate) {
+
+    /// The acknowledged rows that a receiver does not have yet.
+    ///
+    /// @param upperBound whether `rows` also counts rows for other receivers
+    /// @param failure the alarm that says why the receiver takes no rows
+    public record Backlog(String receiver, boolean toStorage, long rows, boolean upperBound, double ageSeconds,
+            double rate, @Nullable String failure) {
+        /// Whether the rows are more than those on their way.
+        public boolean isHeldUp() {
+            return rows > 0 && (failure != null || ageSeconds >= BottleneckFinder.SLOW_SECONDS);
+        }
+    }
+
+    /// @param enabledSources are listed also before their first row
+    static FlowSummary of(FlowFigures flow, List<String> enabledSources, int kafkaPartitions) {
+        Map<String, Double> sources = new TreeMap<>();
+        enabledSources.forEach(name -> sources.put(name, 0.0));
+        flow.gateway().ifPresent(own -> own.sources().forEach((name, its) -> sources.put(name, its.rowsPerSecond())));
+        Optional<Long> lag = flow.gateway().map(own -> own.sources().get("kafka"))
+                .filter(kafka -> kafka.lagRecords().isPresent()).map(kafka -> (long) kafka.lagRecords().getAsDouble());
+        FlowVerdict verdict = BottleneckFinder.of(new FlowFigures(MemberState.READY,
+                flow.gateway().map(GatewayFlow::withoutTenants), flow.wal(), flow.followers(), flow.storage(),
+                Map.of()));
+        return new FlowSummary(
+                verdict.level().compareTo(FlowVerdict.Grade.OK) > 0 ? verdict.judgement() : null,
+                sources, kafkaPartitions, lag.orElse(null),
+                flow.wal().map(FlowFigures.WalFlow::rowsPerSecond).orElse(null),
+                worst(flow, FollowerDescription.HANDOFF).or(() -> worst(flow, FollowerDescription.OUTPUT)).orElse(null),
+                worst(flow, MetastoreService.PART.kind()).orElse(null),
+                flow.storage().map(StorageFlow::rowsPerSecond).orElse(null));
+    }
+
+    private static Optional<Backlog> worst(FlowFigures flow, String kind) {
+        List<FollowerFlow> all =
+                flow.followers().stream().filter(its -> its.description().kind().equals(kind)).toList();
+        boolean isUpperBound = all.size() > 1 || kind.equals(FollowerDescription.OUTPUT);
+        return all.stream()
+                .map(its -> new Backlog(its.description().receiver(), its.description().isToStorage(), its.lagRows(),
+                        isUpperBound, its.ageSeconds(), its.rowsPerSecond(),
+                        its.failure().map(Alarm::label).orElse(null)))
+                .max(Comparator.comparing(Backlog::isHeldUp).thenComparingLong(Backlog::rows));
+    }
+}

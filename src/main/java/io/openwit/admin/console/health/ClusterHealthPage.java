@@ -1,0 +1,96 @@
+package io.openwit.admin.console.health;
+
+import io.openwit.admin.AdminCaller;
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.AdminRoute;
+import io.openwit.admin.AdminRouteException;
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.console.flow.FlowPageResponse.Judgement;
+import io.openwit.admin.console.flow.FlowSummary;
+import io.openwit.base.model.MemberRole;
+import io.openwit.base.telemetry.Alarm;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// `/api/cluster/health`: the verdict on the cluster, and each node with its figures. A tenant gets only the level and
+/// what `/api/cluster` shows, because the figures count the rows of all tenants.
+public record ClusterHealthPage(ClusterMonitor monitor) implements AdminRoute {
+    /// The partitions of a lost reader may have no other one for this long, so that no node counts their lag.
+    private static final int TAKEOVER_SECONDS = 15;
+
+    /// @param problems the first one stands in the verdict
+    /// @param kafka null if no node reads it
+    /// @param withoutPostgres the nodes that cannot reach it
+    public record Page(Judgement verdict, List<ClusterProblem> problems, @Nullable Kafka kafka,
+            List<String> withoutPostgres, @Nullable String leader, List<Node> nodes) {}
+
+    /// @param lagRecords of all partitions; null if it is not known
+    public record Kafka(@Nullable Long lagRecords) {}
+
+    /// @param address of the admin port, for people
+    /// @param console null if only a browser on the node's own machine could open it
+    /// @param flow from the last report; null without one
+    record Node(ClusterPage.Shown member, String level, String address, @Nullable String console,
+            @Nullable FlowSummary flow, double ageSeconds, boolean stale) {}
+
+    @Override
+    public Page answer(AdminRequest request) {
+        ClusterMonitor.Snapshot cluster = monitor.snapshot();
+        ClusterDiagnosis diagnosis = new ClusterDiagnosis(cluster.self(), cluster.nodes());
+        boolean isOperator = request.caller().tenant().isEmpty();
+        List<Node> nodes = cluster.nodes().stream().map(node -> new Node(
+                node.member(), diagnosis.levelOf(node), node.member().adminAddress(),
+                node.adminUrl(monitor.hasTls).filter(_ -> node.member().adminMachine().isEmpty()).orElse(null),
+                node.lastFlow().filter(_ -> isOperator).orElse(null), node.reportAgeSeconds(), node.stale())).toList();
+        return new Page(verdict(diagnosis, request.caller()), isOperator ? diagnosis.problems() : List.of(),
+                isOperator ? kafka(cluster.nodes()) : null, diagnosis.withoutPostgres(), cluster.leader(), nodes);
+    }
+
+    public Judgement verdict(AdminCaller caller) {
+        ClusterMonitor.Snapshot cluster = monitor.snapshot();
+        return verdict(new ClusterDiagnosis(cluster.self(), cluster.nodes()), caller);
+    }
+
+    /// The answer of a node without a WAL to a lookup of batches. It has the command for a node that can answer.
+    public AdminRouteException referToIngestNode(AdminRequest request) {
+        String id = request.id().matches("[\\w.-]+") ? request.id() + " " : "";
+        String command = monitor.snapshot().nodes().stream()
+                .filter(node -> node.isAlive() && node.has(MemberRole.INGEST))
+                .min(Comparator.comparing(node -> !id.startsWith(node.name() + "-")))
+                .flatMap(node -> node.adminUrl(monitor.hasTls).map(url -> ", with `openwit batch " + id + "--url " + url
+                        + "`" + node.member().adminMachine().map(machine -> " on " + machine).orElse("")))
+                .orElse("");
+        return AdminRouteException.unknown("this node keeps no metadata of batches: ask an ingest node" + command);
+    }
+
+    private static Judgement verdict(ClusterDiagnosis diagnosis, AdminCaller caller) {
+        Judgement whole = diagnosis.verdict();
+        String forTenant = diagnosis.problems().isEmpty()
+                ? "The cluster is healthy."
+                : "The cluster needs the attention of its operator.";
+        return caller.tenant().isEmpty() ? whole : new Judgement(whole.level(), forTenant, null);
+    }
+
+    private static @Nullable Kafka kafka(List<NodeHealth> nodes) {
+        if (nodes.stream().noneMatch(node -> node.lastFlow().filter(its -> its.sources().containsKey("kafka"))
+                .isPresent())) {
+            return null;
+        }
+        return new Kafka(nodes.stream().anyMatch(ClusterHealthPage::hidesLag)
+                ? null
+                : nodes.stream().flatMap(node -> node.currentFlow().map(FlowSummary::kafkaLag).stream())
+                        .reduce(Long::sum).orElse(null));
+    }
+
+    /// Whether the node may have partitions whose lag is not known.
+    private static boolean hidesLag(NodeHealth node) {
+        boolean mayRead = node.has(MemberRole.GATEWAY)
+                && node.lastFlow().map(flow -> flow.kafkaPartitions() > 0).orElse(node.isAlive());
+        if (!node.isAlive()) {
+            return mayRead && node.isLost() && node.reportAgeSeconds() < TAKEOVER_SECONDS;
+        }
+        return mayRead && node.currentFlow().map(FlowSummary::kafkaLag).isEmpty()
+                || node.alarms().contains(Alarm.KAFKA_UNREACHABLE.label());
+    }
+}

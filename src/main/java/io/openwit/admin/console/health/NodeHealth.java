@@ -1,0 +1,72 @@
+package io.openwit.admin.console.health;
+
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.console.flow.FlowSummary;
+import io.openwit.admin.console.flow.FlowSummary.Backlog;
+import io.openwit.base.model.MemberRole;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// A member with its last report.
+///
+/// @param report null if none has arrived
+/// @param stale whether a newer report is overdue
+record NodeHealth(ClusterPage.Shown member, @Nullable NodeReport report, double reportAgeSeconds, boolean stale) {
+    String name() {
+        return member.node();
+    }
+
+    boolean has(MemberRole role) {
+        return member.roles().contains(role.label());
+    }
+
+    boolean isAlive() {
+        return member.alive();
+    }
+
+    boolean isLost() {
+        return member.state().equals("lost");
+    }
+
+    /// The names without their subjects; none if the node is away.
+    List<String> alarms() {
+        return member.alarms().filter(_ -> isAlive()).orElse(List.of());
+    }
+
+    Optional<FlowSummary> lastFlow() {
+        return Optional.ofNullable(report).map(NodeReport::flow);
+    }
+
+    Optional<FlowSummary> currentFlow() {
+        return lastFlow().filter(_ -> isAlive() && !stale);
+    }
+
+    boolean hasEnded() {
+        return report != null && report.last();
+    }
+
+    /// The acknowledged rows that are known to wait on this node.
+    Optional<Backlog> waiting() {
+        return hasEnded()
+                ? lastFlow().map(FlowSummary::delivery).filter(backlog -> backlog.rows() > 0)
+                : currentFlow().map(FlowSummary::delivery).filter(Backlog::isHeldUp);
+    }
+
+    /// Whether this is an ingest node whose backlog is not known.
+    boolean isInDoubt() {
+        return has(MemberRole.INGEST) && currentFlow().isEmpty() && !hasEnded() && !member.drained().orElse(false);
+    }
+
+    boolean isAbsentWithRows() {
+        return (!isAlive() || hasEnded()) && (isInDoubt() || waiting().isPresent());
+    }
+
+    /// Empty if the node has no admin port yet.
+    ///
+    /// @param isTlsUsual applies if the node has sent no report
+    Optional<String> adminUrl(boolean isTlsUsual) {
+        boolean isTls = report == null ? isTlsUsual : report.tls();
+        return Optional.ofNullable(member.doors().get("admin")).map(port -> (isTls ? "https://" : "http://") + port);
+    }
+}

@@ -1,0 +1,12 @@
+package io.openwit.admin.console.health;
+
+import io.openwit.admin.console.flow.FlowSummary;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What a member sends to the others each second, as JSON. A later release may add fields, and renames none.
+///
+/// @param tls whether its admin port uses TLS
+/// @param last whether the node has stopped delivering, so that its backlog stays as it is
+/// @param absentWithRows the ingest nodes that it has seen go and that may hold rows, for members that started later
+record NodeReport(@Nullable FlowSummary flow, boolean tls, boolean last, List<String> absentWithRows) {}

@@ -1,0 +1,196 @@
+package io.openwit.admin.console.health;
+
+import static io.openwit.admin.console.health.MadeUpCluster.gateway;
+import static io.openwit.admin.console.health.MadeUpCluster.ingest;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.openwit.admin.AdminCaller;
+import io.openwit.admin.AdminPageJson;
+import io.openwit.admin.console.flow.FlowPageResponse.Judgement;
+import io.openwit.admin.console.flow.FlowSummary;
+import io.openwit.admin.console.flow.FlowSummary.Backlog;
+import io.openwit.base.model.TenantId;
+import io.openwit.cluster.gossip.ReportExchange;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ClusterHealthPageTest {
+    private static final String STORED = "All acknowledged rows are stored within seconds";
+    private static final String UNREACHABLE = "storage-unreachable";
+    private static final String N1_LOST =
+            "bad: Acknowledged rows may wait in a WAL, because ingest node n1 is lost: start it again.";
+
+    private final MadeUpCluster cluster = new MadeUpCluster(2, 2, 1);
+
+    private ClusterHealthPage.Page page() {
+        return cluster.page(AdminCaller.EVERYTHING);
+    }
+
+    private String verdict() {
+        return page().verdict().level() + ": " + page().verdict().sentence();
+    }
+
+    @Test
+    void rowsOnTheirWayAPlannedStepAndAnInformingAlarmAreNoProblem() {
+        cluster.report("n1", ingest(900, 0.2, null));
+        cluster.set("n2", "drained", "node-busy");
+        cluster.set("g2", "stopped", "kafka-unreachable");
+
+        assertThat(verdict()).isEqualTo("ok: " + STORED + ".");
+    }
+
+    @Test
+    void stoppedStorageIsNamedOnceWithTheRowsThatWait() {
+        cluster.set("s1", "stopped");
+        assertThat(verdict()).startsWith("bad").endsWith("s1 is stopped, so no new rows are stored: start it again.");
+
+        cluster.set("n1", "ready", UNREACHABLE);
+        cluster.report("n1", ingest(14_000, 1, UNREACHABLE));
+        cluster.report("n2", ingest(200, 1, UNREACHABLE));
+
+        assertThat(verdict()).isEqualTo(
+                "bad: 14,200 acknowledged rows wait on n1 and n2, because storage node s1 is stopped: start it again.");
+        assertThat(page().problems()).hasSize(1);
+    }
+
+    @Test
+    void storageThatRunsIsBlamedAsFarAsItsTroubleIsKnown() {
+        cluster.report("n1", ingest(1, 30, null));
+        assertThat(verdict()).startsWith("warn: 1 acknowledged row waits on n1, because storage is 30 s behind");
+
+        cluster.report("n1", ingest(7, 30, UNREACHABLE));
+        assertThat(verdict()).startsWith("bad").contains("storage does not take them", UNREACHABLE);
+
+        cluster.set("s1", "ready", "storage-write-failed");
+        assertThat(verdict()).contains("because node s1 has the alarm `storage-write-failed`");
+        assertThat(page().problems()).hasSize(1);
+    }
+
+    @Test
+    void aNodeWithoutStorageSpeaksOfItsOutputs() {
+        cluster.report("n1", new FlowSummary(null, Map.of(), 0, null, 0.0,
+                new Backlog("Output vendor", false, 50, true, 9, 0, "output-failing"), null, null));
+
+        assertThat(verdict()).contains("Up to 50 acknowledged rows wait on n1, because output vendor does not take");
+    }
+
+    @Test
+    void aLostGatewayIsUrgentIfItWasTheLast() {
+        cluster.set("g1", "lost");
+        cluster.set("n1", "ready", "node-lost");
+        assertThat(verdict()).isEqualTo("warn: " + STORED + ", but gateway node g1 is lost: start it again.");
+
+        cluster.set("g2", "lost");
+        assertThat(verdict()).isEqualTo(
+                "bad: " + STORED + ", but"
+                        + " gateway nodes g1 and g2 are lost, so no new rows are accepted: start them again.");
+        assertThat(page().problems()).hasSize(1);
+    }
+
+    @Test
+    void aLostIngestNodeStaysInDoubtForADayAlthoughGossipForgetsIt() {
+        cluster.set("n1", "lost");
+        assertThat(verdict()).isEqualTo(N1_LOST);
+
+        cluster.members.remove("n1");
+        cluster.clocks.passSeconds(86_000);
+        cluster.reportAll();
+        assertThat(verdict()).isEqualTo(N1_LOST);
+        assertThat(cluster.sent.getLast()).contains("\"absent_with_rows\":[\"n1\"]");
+
+        cluster.clocks.passSeconds(400);
+        cluster.reportAll();
+        assertThat(verdict()).startsWith("ok");
+    }
+
+    @Test
+    void aMemberThatStartedAfterALossLearnsOfItFromTheOthers() {
+        cluster.report("g1", new NodeReport(gateway(3, 0L), false, false, List.of("n2", "n9")));
+
+        assertThat(verdict()).startsWith("bad: Acknowledged rows may wait in a WAL, because node n9 is down");
+    }
+
+    @Test
+    void aStoppedIngestNodeIsHarmlessOnlyIfItsLastReportHasNoRows() {
+        cluster.set("n1", "stopped");
+        assertThat(verdict())
+                .startsWith("warn: Acknowledged rows may wait in a WAL, because ingest node n1 is stopped");
+
+        cluster.report("n1", new NodeReport(ingest(12, 0.1, null), false, true, List.of()));
+        assertThat(verdict()).startsWith("bad: 12 acknowledged rows wait on n1, because node n1 is stopped");
+
+        cluster.report("n1", new NodeReport(ingest(0, 0, null), false, true, List.of()));
+        assertThat(verdict()).startsWith("ok");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"missing", "stale", "{", "{\"flow\": 7}"})
+    void anIngestNodeWithoutACurrentReportLeavesTheAnswerOpen(String report) {
+        ReportExchange.Received old = cluster.reports.get("n1");
+        cluster.clocks.passSeconds(6);
+        cluster.reportAll();
+        cluster.reports.compute("n1", (_, fresh) -> switch (report) {
+            case "missing" -> null;
+            case "stale" -> old;
+            default -> new ReportExchange.Received(report, fresh.nanos());
+        });
+
+        assertThat(verdict()).startsWith("warn: It is not known whether all rows are stored, because node n1 reports");
+    }
+
+    @Test
+    void lostRowsCountAlthoughNoBacklogIsLeft() {
+        cluster.set("n2", "ready", "wal-rows-lost");
+
+        assertThat(verdict()).startsWith("bad: Acknowledged rows may be missing, because node n2 has the alarm");
+    }
+
+    @Test
+    void aNodeThatHasLostAllOthersSuspectsItself() {
+        List.of("g1", "g2", "n1", "n2", "s1").forEach(node -> cluster.set(node, "lost"));
+
+        assertThat(verdict()).contains("not known", "node c1 reaches no other node");
+    }
+
+    @Test
+    void allProblemsAreListedAndTheUrgentOnesComeFirst() {
+        List.of("n1", "n2").forEach(node -> cluster.set(node, "ready", "postgres-unreachable"));
+        cluster.set("s1", "ready", "of-a-later-release");
+        cluster.set("g2", "ready", "kafka-unreachable");
+        cluster.report("g1", new FlowSummary(new Judgement("bad", "The gateway is 99 % busy.", "gateway"), Map.of(), 0,
+                null, null, null, null, null));
+
+        assertThat(page().problems()).extracting(ClusterProblem::cause).containsExactly(
+                "node g2 has the alarm `kafka-unreachable`", "node g1 reports that the gateway is 99 % busy",
+                "nodes n1 and n2 cannot reach Postgres", "node s1 has the alarm `of-a-later-release`");
+    }
+
+    @Test
+    void kafkasLagIsASumOnlyWhileNoPartOfItIsUnknown() {
+        assertThat(page().kafka().lagRecords()).isEqualTo(40);
+        cluster.report("g2", gateway(0, null));
+        assertThat(page().kafka().lagRecords()).isEqualTo(20);
+        cluster.report("g2", gateway(3, null));
+        assertThat(page().kafka().lagRecords()).isNull();
+        cluster.set("g2", "lost");
+        assertThat(page().kafka().lagRecords()).isNull();
+
+        cluster.clocks.passSeconds(20);
+        cluster.reportAll();
+        assertThat(page().kafka().lagRecords()).isEqualTo(20);
+    }
+
+    @Test
+    void aTenantGetsTheLevelAndNoFigure() {
+        cluster.report("n1", ingest(777, 1, UNREACHABLE));
+
+        ClusterHealthPage.Page page = cluster.page(new AdminCaller(Optional.of(new TenantId("acme"))));
+
+        assertThat(page.verdict().level()).isEqualTo("bad");
+        assertThat(AdminPageJson.compact(page)).doesNotContain("777", "_rate", "lag");
+    }
+}

@@ -1,0 +1,80 @@
+package io.openwit.admin.console.health;
+
+import io.openwit.admin.AdminCaller;
+import io.openwit.admin.AdminPageJson;
+import io.openwit.admin.AdminRequest;
+import io.openwit.admin.api.ClusterPage;
+import io.openwit.admin.console.flow.FlowSummary;
+import io.openwit.admin.console.flow.FlowSummary.Backlog;
+import io.openwit.cluster.gossip.ReportExchange;
+import io.openwit.wal.ManualClocks;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/// Members and reports without processes, as the control node `c1` sees them. A name's first letter gives the role.
+public final class MadeUpCluster {
+    private static final Map<Character, String> ROLES =
+            Map.of('c', "control", 'g', "gateway", 'n', "ingest", 's', "storage");
+
+    final ManualClocks clocks = new ManualClocks();
+    final Map<String, ClusterPage.Shown> members = new TreeMap<>();
+    final Map<String, ReportExchange.Received> reports = new HashMap<>();
+    final List<String> sent = new ArrayList<>();
+    final ClusterMonitor monitor = new ClusterMonitor(
+            () -> new ClusterPage.Members("c1", "c1", 1, List.copyOf(members.values())),
+            node -> Optional.ofNullable(reports.get(node.value())), (text, _) -> sent.add(text), false, clocks);
+
+    /// All nodes are ready, and rows flow.
+    public MadeUpCluster(int gateways, int ingestNodes, int storageNodes) {
+        Map.of("c", 1, "g", gateways, "n", ingestNodes, "s", storageNodes).forEach(
+                (letter, count) -> IntStream.rangeClosed(1, count).forEach(i -> set(letter + i, "ready")));
+        reportAll();
+    }
+
+    public void set(String node, String state, String... alarms) {
+        members.put(node, new ClusterPage.Shown(node, List.of(ROLES.get(node.charAt(0))), state,
+                !Set.of("lost", "stopped").contains(state), 5, 0, 4, "", Map.of("admin", node + ".example:9600"), 1,
+                "test", Optional.empty(), Optional.of(List.of(alarms)), Optional.of(false)));
+    }
+
+    void reportAll() {
+        for (ClusterPage.Shown member : members.values().stream().filter(ClusterPage.Shown::alive).toList()) {
+            switch (member.roles().getFirst()) {
+                case "gateway" -> report(member.node(), gateway(3, 20L));
+                case "ingest" -> report(member.node(), ingest(0, 0, null));
+                case "storage" ->
+                    report(member.node(), new FlowSummary(null, Map.of(), 0, null, null, null, null, 2e5));
+                default -> monitor.report(new FlowSummary(null, Map.of(), 0, null, null, null, null, null), false);
+            }
+        }
+    }
+
+    public void report(String node, FlowSummary flow) {
+        report(node, new NodeReport(flow, false, false, List.of()));
+    }
+
+    void report(String node, NodeReport report) {
+        reports.put(node, new ReportExchange.Received(AdminPageJson.compact(report), clocks.monotonicNanos()));
+    }
+
+    static FlowSummary gateway(int partitions, Long lag) {
+        return new FlowSummary(
+                null, Map.of("grpc", 6e4, "http", 1e4, "kafka", 3e4), partitions, lag, null, null, null, null);
+    }
+
+    public static FlowSummary ingest(long rows, double ageSeconds, String failure) {
+        return new FlowSummary(null, Map.of(), 0, null, 1e5,
+                new Backlog("Storage", true, rows, false, ageSeconds, 1e5, failure),
+                new Backlog("Postgres", false, 0, false, 0, 1e5, null), null);
+    }
+
+    public ClusterHealthPage.Page page(AdminCaller caller) {
+        return new ClusterHealthPage(monitor).answer(new AdminRequest(caller, "", Map.of(), "", "", ""));
+    }
+}
