@@ -67,14 +67,14 @@ function groupTable(groups, redrive) {
     [
       ['Reason', group => h('span.reason', group.reason)],
       ['Tenant', group => tenantLink(group.tenant)],
-      ['From', group => [group.source, group.signal].filter(Boolean).join(', ')],
+      ['From', group => [group.source, group.topic, group.signal].filter(Boolean).join(', ')],
       ['Newest', group => format.time(group.newest)],
       ['Dead letters', group => format.count(group.letters), 'number'],
       ['Rows', group => format.count(group.rows), 'number'],
       ['Actions', actions, 'number'],
     ],
     groups,
-    group => JSON.stringify([group.reason, group.tenant, group.source, group.signal]),
+    group => JSON.stringify([group.reason, group.tenant, group.source, group.topic, group.signal]),
   );
 }
 

@@ -159,10 +159,11 @@ public enum AdminPath {
                     + " read."),
     LETTER_GROUPS(
             "GET", "/api/deadletters/groups",
-            "The newest dead letters, grouped by reason and tenant.",
+            "The newest dead letters, grouped by reason, tenant and topic.",
             AdminAccessLevel.OWNER,
             "",
-            "200 with `groups` and `complete`. 404 on a node without dead letters. 503 if they cannot be read."),
+            "200 with `groups`, the `total` of dead letters, and `complete`. 404 on a node without dead letters."
+                    + " 503 if they cannot be read."),
     LETTER_EXAMPLE(
             "GET", "/api/deadletters/example",
             "The first rows of one dead letter.",

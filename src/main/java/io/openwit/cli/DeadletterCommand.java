@@ -12,6 +12,7 @@ import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.client.AdminClient;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,6 +35,19 @@ import picocli.CommandLine.Parameters;
 final class DeadletterCommand extends CommandGroup {
     private static final String PATH = "/api/deadletters";
 
+    /// Limits the calls for one count, because new dead letters may keep coming.
+    private static final int MAX_COUNTS = 32;
+
+    /// What the commands read of `/api/deadletters/groups`.
+    record Totals(boolean complete, long total, List<Group> groups) {
+        String inWords() {
+            return "%s%,d dead letter%s".formatted(complete ? "" : "at least ", total, total == 1 ? "" : "s");
+        }
+    }
+
+    record Group(long letters, @Nullable String topic, @Nullable String source, @Nullable String tenant,
+            String reason) {}
+
     /// A command that can be limited to the dead letters of one output.
     abstract static class OutputSubcommand extends AdminClientCommand {
         @Option(names = "--output", paramLabel = "NAME", description = "Only for this output.")
@@ -43,13 +57,26 @@ final class DeadletterCommand extends CommandGroup {
         String narrowed(String path, char separator) {
             return output == null ? path : path + separator + "output=" + URLEncoder.encode(output, UTF_8);
         }
+
+        /// Counts the dead letters. The node reads a limited number of files for each call.
+        Totals count(AdminClient admin) throws CommandException, InterruptedException {
+            Totals all = admin.get(PATH + "/groups", Totals.class);
+            for (long before = 0, calls = 1; !all.complete && all.total > before && calls < MAX_COUNTS; calls++) {
+                before = all.total;
+                all = admin.get(PATH + "/groups", Totals.class);
+            }
+            List<Group> chosen = all.groups.stream()
+                    .filter(group -> output == null || ("output:" + output).equals(group.source)).toList();
+            long listed = chosen.stream().mapToLong(Group::letters).sum();
+            return new Totals(all.complete, Math.max(listed, output == null ? all.total : 0), chosen);
+        }
     }
 
     /// `deadletter ls`.
     @Command(
             name = "ls",
             description = "Lists batches, Kafka records and rows, and why each was rejected. The newest of each kind"
-                    + " come first.")
+                    + " come first. The totals by topic and reason follow on standard error.")
     static final class Ls extends OutputSubcommand {
         private static final String FORM = "%-28s %-16s %-8s %8s  %-30s %s%n";
 
@@ -71,6 +98,15 @@ final class DeadletterCommand extends CommandGroup {
                 Line of = AdminPageJson.as(Line.class, deadLetter);
                 out.printf(FORM, known(of.id), known(of.tenant), known(of.signal), known(of.rows), known(of.at),
                         of.output.map(name -> "output " + name + " at ").orElse("") + of.place() + ": " + of.reason);
+            }
+            out.flush();
+            // Scripts take each line of the standard output for a dead letter.
+            Totals totals = count(admin);
+            err().printf("%n%s in all:%n", totals.inWords());
+            for (Group group : totals.groups) {
+                err().printf("%,10d  %s: %s (tenant %s)%n", group.letters,
+                        group.topic == null ? known(group.source) : "topic " + group.topic, group.reason,
+                        known(group.tenant));
             }
             return ExitCode.DONE;
         }
@@ -114,6 +150,8 @@ final class DeadletterCommand extends CommandGroup {
                     + " records and rows to the gateway. Storage does not store accepted rows twice, but an OTLP output"
                     + " may get them twice if an answer is lost or the node is killed.")
     static final class Redrive extends OutputSubcommand {
+        private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(2);
+
         @Parameters(paramLabel = "ID", arity = "0..*",
                 description = "Ids from `deadletter ls`, or batches for all their dead letters. Default: all.")
         private @Nullable List<String> ids;
@@ -121,11 +159,29 @@ final class DeadletterCommand extends CommandGroup {
         @Override
         int run(AdminClient admin) throws CommandException, InterruptedException {
             String chosen = String.join("\n", requireNonNullElse(ids, List.<String>of()));
-            RedriveResult result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, RedriveResult.class);
+            Thread progress = Thread.ofVirtual().start(() -> printProgress(admin));
+            RedriveResult result;
+            try {
+                result = admin.post(narrowed(PATH + "/redrive", '?'), chosen, RedriveResult.class);
+            } finally {
+                progress.interrupt();
+                progress.join();
+            }
             result.reasons().forEach(err()::println);
             printLine(result.stored() + " stored, " + result.refused() + " refused");
             // A `partial_success` leaves no dead letter, but a reason.
             return result.refused() == 0 && result.reasons().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+        }
+
+        private void printProgress(AdminClient admin) {
+            try {
+                while (true) {
+                    Thread.sleep(PROGRESS_INTERVAL);
+                    err().println("sending; the node still has " + count(admin).inWords());
+                }
+            } catch (InterruptedException | CommandException _) {
+                // The redrive has ended, or reports the node's failure itself.
+            }
         }
     }
 

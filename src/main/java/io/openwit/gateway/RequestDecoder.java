@@ -24,6 +24,7 @@ import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
 import io.openwit.wire.otlp.answer.RuleOutcomes;
 import io.openwit.wire.otlp.answer.TimeUniquenessChecker;
+import io.openwit.wire.otlp.json.RecordFormatHint;
 import io.openwit.wire.otlp.json.TextFormatDetector.Content;
 import io.openwit.wire.rules.RowRules;
 import io.openwit.wire.transcode.Transcoder;
@@ -199,7 +200,12 @@ final class RequestDecoder {
             return refused(request, Refusal.TOO_LARGE, e.getMessage());
         } catch (MalformedRequestException e) {
             inProgress.abandon();
-            String otherSignal = request.encoding() == RequestEncoding.PROTOBUF && request.record() == null
+            if (request.record() != null) {
+                return refused(request, Refusal.MALFORMED, RecordFormatHint.explain(
+                        request.encoding().topicFormat(), request.signal(), request.body().array(),
+                        request.body().length(), String.valueOf(e.getMessage())));
+            }
+            String otherSignal = request.encoding() == RequestEncoding.PROTOBUF
                     ? emptyRequests.explain(request.signal(), bytes, 0, length, true, "")
                     : "";
             return otherSignal.isEmpty()

@@ -39,6 +39,11 @@ public enum RequestEncoding {
         return this == JSON || isLines();
     }
 
+    /// The `format` of a topic with such records; `text` also stands for `multiline`.
+    String topicFormat() {
+        return isProtobuf() ? "otlp_proto" : this == JSON ? "otlp_json" : isPlainText() ? "text" : "ndjson";
+    }
+
     public boolean isRedacted() {
         return this == PROTOBUF_REDACTED || this == NDJSON_REDACTED || this == TEXT_REDACTED
                 || this == MULTILINE_REDACTED;

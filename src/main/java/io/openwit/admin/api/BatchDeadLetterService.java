@@ -106,7 +106,7 @@ public final class BatchDeadLetterService implements DeadLettersOfKind {
     public void count(AdminCaller caller, DeadLetterGroups groups) {
         String source = output.map(name -> "output:" + name).orElse("handoff");
         if (caller.maySee(null)) {
-            DeadLetterGroupKey damage = new DeadLetterGroupKey("damaged", null, source, null);
+            DeadLetterGroupKey damage = new DeadLetterGroupKey("damaged", null, source, null, null);
             deadLetters.damaged()
                     .forEach((batch, what) -> groups.add(damage, what, 1, 0, Instant.EPOCH, Stream.of(batch + suffix)));
         }
@@ -121,7 +121,7 @@ public final class BatchDeadLetterService implements DeadLettersOfKind {
         for (BatchDeadLetter deadLetter : visible) {
             String pattern = patterns.computeIfAbsent(deadLetter.reason(), DeadLetterGroupKey::patternOf);
             DeadLetterGroupKey cause =
-                    new DeadLetterGroupKey(pattern, deadLetter.tenant(), source, deadLetter.signal());
+                    new DeadLetterGroupKey(pattern, deadLetter.tenant(), source, deadLetter.signal(), null);
             groups.add(cause, deadLetter.reason(), 1, deadLetter.rows(), deadLetter.at(),
                     Stream.of(deadLetter.batch() + suffix));
         }

@@ -2,12 +2,14 @@ package io.openwit.admin.api;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarms;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +20,8 @@ public final class DeadLetterGroups {
 
     /// Only so many groups are listed, the largest ones.
     private static final int MAX_GROUPS = 50;
+
+    private static final int MAX_GROUPS_IN_ALARM = 5;
 
     private final Map<DeadLetterGroupKey, Group> groups = new HashMap<>();
     private boolean isComplete = true;
@@ -37,16 +41,18 @@ public final class DeadLetterGroups {
 
         Shown shown() {
             return new Shown(
-                    reason, cause.tenant(), cause.source(), cause.signal(), letters, rows == 0 ? null : rows,
-                    newest.equals(Instant.EPOCH) ? null : newest, ids.getFirst(), ids);
+                    reason, cause.tenant(), cause.source(), cause.signal(), cause.topic(), letters,
+                    rows == 0 ? null : rows, newest.equals(Instant.EPOCH) ? null : newest, ids.getFirst(), ids);
         }
     }
 
-    private record Page(boolean complete, List<Shown> groups) {}
+    /// @param total the dead letters that were counted, also in the groups that are not listed
+    private record Page(boolean complete, long total, List<Shown> groups) {}
 
     private record Shown(
-            String reason, @Nullable TenantId tenant, @Nullable String source, @Nullable Signal signal, long letters,
-            @Nullable Long rows, @Nullable Instant newest, String example, List<String> ids) {}
+            String reason, @Nullable TenantId tenant, @Nullable String source, @Nullable Signal signal,
+            @Nullable String topic, long letters, @Nullable Long rows, @Nullable Instant newest, String example,
+            List<String> ids) {}
 
     /// Adds dead letters with one cause. Add the newest first, because a group shows the first reason and the first
     /// ids.
@@ -67,9 +73,37 @@ public final class DeadLetterGroups {
         isComplete = false;
     }
 
+    /// The detail of the alarm `dead-records`: the total, and a line for each of the largest groups.
+    String describeRecords() {
+        long records = groups.values().stream().mapToLong(group -> group.rows == 0 ? group.letters : 0).sum();
+        long rows = groups.values().stream().mapToLong(group -> group.rows).sum();
+        return "rejected from Kafka: " + (isComplete ? "" : "at least ") + amount(records, rows)
+                + ", kept as dead letters"
+                + list().groups.stream().filter(group -> group.topic != null).limit(MAX_GROUPS_IN_ALARM)
+                        .map(group -> Alarms.TOPIC_LINE + group.topic + ", "
+                                + (group.rows == null ? amount(group.letters, 0) : amount(0, group.rows)) + ": "
+                                + group.reason)
+                        .collect(Collectors.joining());
+    }
+
+    private static String amount(long records, long rows) {
+        String ofRecords = "%,d %s".formatted(records, records == 1 ? "record" : "records");
+        String ofRows = "%,d %s".formatted(rows, rows == 1 ? "row" : "rows");
+        return rows == 0 ? ofRecords : records == 0 ? ofRows : ofRecords + " and " + ofRows;
+    }
+
     /// The answer of `/api/deadletters/groups`.
     public Record page() {
-        return new Page(isComplete && groups.size() <= MAX_GROUPS, groups.values().stream()
+        return list();
+    }
+
+    boolean isEmpty() {
+        return groups.isEmpty();
+    }
+
+    private Page list() {
+        long letters = groups.values().stream().mapToLong(group -> group.letters).sum();
+        return new Page(isComplete && groups.size() <= MAX_GROUPS, letters, groups.values().stream()
                 .sorted(Comparator.<Group>comparingLong(group -> -group.letters)
                         .thenComparingLong(group -> -group.rows)
                         .thenComparing(group -> group.ids.getFirst()))

@@ -5,6 +5,7 @@ import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kept;
 import io.openwit.base.deadletter.InputDeadLetterStore.Stamp;
+import io.openwit.base.model.BatchHeader.SourceRange;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -79,7 +80,8 @@ final class InputDeadLetterCounter {
                     patterns.computeIfAbsent(deadLetter.reason(), DeadLetterGroupKey::patternOf),
                     deadLetter.tenant(),
                     deadLetter.source().isEmpty() ? null : deadLetter.source(),
-                    deadLetter.signal());
+                    deadLetter.signal(),
+                    deadLetter.record() instanceof SourceRange record ? record.topic() : null);
             byCause.computeIfAbsent(cause, _ -> new ArrayList<>()).add(kept);
         }
         return byCause.entrySet().stream().map(same -> tally(same.getKey(), same.getValue())).toList();
@@ -89,7 +91,7 @@ final class InputDeadLetterCounter {
         InputDeadLetter newest = newestFirst.getFirst().letter();
         return new Tally(
                 cause,
-                DeadLetterGroupKey.shortened(newest.reason()),
+                DeadLetterGroupKey.shortened(DeadLetterGroupKey.withoutComplaint(newest.reason())),
                 newestFirst.stream().mapToLong(kept -> kept.letter().rows()).sum(),
                 newest.at(),
                 newestFirst.stream().mapToInt(Kept::at).toArray());

@@ -44,6 +44,11 @@ final class InputDeadLetterRedriver {
         gateway = opened;
     }
 
+    /// Whether half of the gateway's buffer is in use. A redrive leaves the rest to the clients.
+    boolean isGatewayBusy() {
+        return gateway instanceof Gateway to && to.admission().isHalfFull();
+    }
+
     static boolean isRedriven(ExportRequest request) {
         String name = request.idempotencyKey();
         return name != null && name.startsWith(LETTER);

@@ -11,11 +11,6 @@ import io.openwit.base.deadletter.InputDeadLetterStore;
 import io.openwit.base.deadletter.InputDeadLetterStore.Kept;
 import io.openwit.base.deadletter.RedriveResult;
 import io.openwit.base.model.BatchHeader.SourceRange;
-import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Rejected;
-import io.openwit.base.model.Outcome.Throttled;
-import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.ExportRequest;
@@ -30,14 +25,12 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -46,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// One caller at a time lists or shows dead letters, because a dead letter may be as large as a request.
 final class InputDeadLetterService implements DeadLettersOfKind {
-    /// Dead letters that are sent again at the same time.
-    private static final int MAX_IN_FLIGHT = 64;
-
     /// Rows that are larger as JSON are shown as their protobuf, in base64.
     private static final int MAX_JSON_BYTES = 16 << 20;
 
@@ -206,51 +196,24 @@ final class InputDeadLetterService implements DeadLettersOfKind {
     /// Sends the dead letters file by file, the oldest first. A dead letter is removed when the gateway has accepted
     /// it. If the node ends in between, the dead letter is sent again and dropped as a duplicate.
     @Override
-    public RedriveResult redrive(List<String> ids, AdminCaller caller) throws IOException {
+    public RedriveResult redrive(List<String> ids, AdminCaller caller) throws IOException, InterruptedException {
         if (!sending.tryAcquire()) {
             throw new IOException("another redrive is running; try again when it has finished");
         }
-        try {
-            RedriveResult all = RedriveResult.NONE;
+        InputRedriveWindow window = new InputRedriveWindow(deadLetters, redrive);
+        try (window) {
             Set<String> named = Set.copyOf(ids);
             for (long file : ids.isEmpty() ? deadLetters.files() : deadLetters.filesOf(ids)) {
-                List<Kept> chosen = deadLetters.read(file, true).stream()
-                        .filter(kept -> caller.maySee(kept.letter().tenant()))
-                        .filter(kept -> ids.isEmpty() || named.contains(deadLetters.id(kept)))
-                        .toList();
-                for (int from = 0; from < chosen.size(); from += MAX_IN_FLIGHT) {
-                    all = all.plus(send(chosen.subList(from, Math.min(chosen.size(), from + MAX_IN_FLIGHT))));
+                for (Kept kept : deadLetters.read(file, true)) {
+                    if (caller.maySee(kept.letter().tenant())
+                            && (ids.isEmpty() || named.contains(deadLetters.id(kept)))) {
+                        window.send(kept);
+                    }
                 }
             }
-            return all;
         } finally {
             sending.release();
         }
-    }
-
-    private RedriveResult send(List<Kept> some) throws IOException {
-        List<CompletableFuture<Outcome>> answers =
-                some.stream().map(kept -> redrive.send(deadLetters.id(kept), kept.letter())).toList();
-        List<Kept> taken = new ArrayList<>();
-        List<String> refused = new ArrayList<>();
-        for (int i = 0; i < some.size(); i++) {
-            String id = deadLetters.id(some.get(i));
-            switch (answers.get(i).join()) {
-                case Accepted accepted -> {
-                    taken.add(some.get(i));
-                    if (accepted.rejected() > 0) {
-                        refused.add(id + ": " + accepted.rejected()
-                                + " rows were rejected again and are in a new dead letter: "
-                                + accepted.notice());
-                    }
-                }
-                case Rejected rejected -> refused.add(id + ": " + rejected.detail());
-                case Throttled throttled ->
-                    refused.add(id + " waits until the gateway has room: " + throttled.detail());
-                case Unavailable unavailable -> refused.add(id + " waits: " + unavailable.detail());
-            }
-        }
-        deadLetters.remove(taken);
-        return new RedriveResult(some.size() - refused.size(), refused.size(), refused);
+        return window.result();
     }
 }

@@ -1,5 +1,6 @@
 package io.openwit.admin.api;
 
+import io.openwit.admin.AdminCaller;
 import io.openwit.base.deadletter.DeadLetterSettings;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.deadletter.InputDeadLetterStore;
@@ -7,6 +8,7 @@ import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.deadletter.InputDeadLetterWriteQueue;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.disk.ScrubPacer;
+import io.openwit.base.job.Job;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.StepperThreads;
@@ -18,6 +20,7 @@ import io.openwit.gateway.RejectedRowSink;
 import io.openwit.source.SourceSettings;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -37,11 +40,14 @@ public final class RejectedInputRecorder implements RejectedRowSink {
     /// is in the heap several times while it is written or read.
     private static final int MAX_AWAITED_ROWS_BYTES = 16 << 20;
 
+    private static final Duration COUNT_INTERVAL = Duration.ofSeconds(2);
+
     private final Clocks clocks;
     private final StepperThreads.Group loops;
     private final InputDeadLetterWriteQueue recordsQueue;
     private final InputDeadLetterWriteQueue rowsQueue;
     private final InputDeadLetterRedriver redrive;
+    private final List<DeadLettersOfKind> letters;
 
     /// @param directory of all dead letters
     public RejectedInputRecorder(Config config, Path directory, Clocks clocks, Telemetry telemetry,
@@ -58,11 +64,23 @@ public final class RejectedInputRecorder implements RejectedRowSink {
         rowsQueue = new InputDeadLetterWriteQueue(rows, clocks, telemetry);
         redrive = new InputDeadLetterRedriver(
                 config.get(SourceSettings.KAFKA_ENABLED) ? KafkaConfigCheck.topics(config) : List.of());
+        letters = List.of(new InputDeadLetterService(records, redrive), new InputDeadLetterService(rows, redrive));
+        if (config.get(SourceSettings.KAFKA_ENABLED) || !records.files().isEmpty()) {
+            loops.start("dead-records-count", Job.every(COUNT_INTERVAL, clocks, this::countRecords));
+        }
         loops.start("dead-records", recordsQueue);
         loops.start("dead-rows", rowsQueue);
         LongConsumer scrubbed = telemetry.metrics().deadLetterBytesScrubbed::inc;
         loops.start("dead-records-scrub", new ScrubPacer(records, clocks, scrubbed));
         loops.start("dead-rows-scrub", new ScrubPacer(rows, clocks, scrubbed));
+    }
+
+    private void countRecords() throws IOException {
+        DeadLetterGroups groups = new DeadLetterGroups();
+        letters.getFirst().count(AdminCaller.EVERYTHING, groups);
+        if (!groups.isEmpty()) {
+            records().describeAlarm(groups.describeRecords());
+        }
     }
 
     /// The dead letters of Kafka records.
@@ -80,8 +98,7 @@ public final class RejectedInputRecorder implements RejectedRowSink {
     }
 
     public List<DeadLettersOfKind> letters() {
-        return queues().stream()
-                .<DeadLettersOfKind>map(queue -> new InputDeadLetterService(queue.letters(), redrive)).toList();
+        return letters;
     }
 
     /// Whether the request is answered only after its rejected rows are kept. That answer settles the offset of a

@@ -50,6 +50,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
     /// A file counts as at least this many bytes, which also limits the number of files.
     private static final long MIN_BYTES = 4 << 10;
 
+    private static final String UNCOUNTED = "Kafka records, or rows in them, were rejected; see `openwit deadletter ls`";
     private static final String WRONG_CHECKSUM = "the line is cut off, or its checksum is wrong";
     private static final Pattern ID = Pattern.compile("([a-z]+)-(\\d{1,18})-(\\d{1,9})");
 
@@ -77,6 +78,8 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
 
     /// The highest file number used so far. Numbers are not reused, so an id always means the same dead letter.
     private long highest;
+
+    private String alarmDetail = UNCOUNTED;
 
     /// The two kinds of dead letters. They are stored separately, so that one kind cannot use up the room of the other.
     public enum Kind {
@@ -132,12 +135,16 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
         highest = files.isEmpty() ? highest : Math.max(highest, files.lastKey());
         if (kind == Kind.RECORDS && files.isEmpty()) {
             telemetry.alarms().clear(Alarm.DEAD_RECORDS);
+            alarmDetail = UNCOUNTED;
         } else if (kind == Kind.RECORDS) {
-            telemetry
-                    .alarms()
-                    .raise(Alarm.DEAD_RECORDS,
-                            "Kafka records, or rows in them, were rejected; see `openwit deadletter ls`");
+            telemetry.alarms().raise(Alarm.DEAD_RECORDS, alarmDetail);
         }
+    }
+
+    /// Sets the detail of the alarm `dead-records`, until no dead letter is left.
+    public synchronized void describeAlarm(String detail) throws IOException {
+        alarmDetail = detail;
+        refresh();
     }
 
     private void reportDamage() {

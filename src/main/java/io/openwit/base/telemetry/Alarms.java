@@ -20,6 +20,9 @@ import java.util.logging.Logger;
 /// An alarm whose cause keeps coming back stands until the cause has stayed away for [#QUIET_NANOS]. Otherwise a scrape
 /// would often miss it, its alert would never fire, and the log would fill.
 public final class Alarms {
+    /// Begins a line of a detail that [#withoutTenants] removes, because a topic or its reason may name a tenant.
+    public static final String TOPIC_LINE = "\nfrom topic ";
+
     private static final Logger LOG = Logger.getLogger(Alarms.class.getName());
     private static final String NO_SUBJECT = "";
     private static final String BY_TENANT = "; rows by tenant: ";
@@ -152,7 +155,7 @@ public final class Alarms {
 
     /// A detail for a reader that must not learn the names of tenants.
     public static String withoutTenants(String detail) {
-        return detail.replaceAll(BY_TENANT + "[^)]*", "");
+        return detail.replaceAll(BY_TENANT + "[^)]*|" + TOPIC_LINE + "[^\n]*", "");
     }
 
     /// The details of all current alarms by name, one line for each subject. A shared detail appears once.

@@ -15,6 +15,7 @@ import io.openwit.admin.console.flow.TenantTrafficPage.Sent;
 import io.openwit.admin.console.flow.TenantTrafficPage.Tenants;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.TerminalEscaper;
+import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.follower.FollowerDescription;
@@ -86,6 +87,9 @@ public final class TopScreen {
             screen.alarms(flow.alarms());
         }
         screen.balance(flow.balance(), flow.rates());
+        // An undecodable record has no rows, so the column of rejected rows omits it.
+        flow.alarms().stream().filter(alarm -> alarm.name().equals(Alarm.DEAD_RECORDS.label()))
+                .forEach(alarm -> screen.wrap("", alarm.detail().split("\n", 2)[0], 2));
         screen.stages(flow);
         screen.tenants(tenants);
         flow.notes().forEach(note -> screen.wrap("note: ", note, Integer.MAX_VALUE));

@@ -122,6 +122,11 @@ public final class Admission {
         return permits.hasRoomToWait(0);
     }
 
+    /// Whether half of the bytes or half of the requests that may wait for an answer are in use.
+    public boolean isHalfFull() {
+        return permits.isHalfFull();
+    }
+
     /// How much of the memory for requests is in use, 0 to 1.
     public double usedShare() {
         return permits.usedShare();

@@ -123,6 +123,10 @@ public final class MemoryPermits {
         return usedBytes.get() + moreBytes < maxBytes / 2;
     }
 
+    boolean isHalfFull() {
+        return !hasRoomToWait(0) || 2 * usedRequests.get() >= maxRequests;
+    }
+
     /// How much of the bytes is in use, 0 to 1.
     public double usedShare() {
         return Math.min(1, (double) usedBytes.get() / maxBytes);

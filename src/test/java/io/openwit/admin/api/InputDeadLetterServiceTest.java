@@ -13,9 +13,12 @@ import io.openwit.base.deadletter.InputDeadLetterStore.Kind;
 import io.openwit.base.deadletter.RedriveResult;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.BatchHeader.SourceRange;
+import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
+import io.openwit.base.telemetry.Alarms;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.gateway.limits.Quota;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.TopicMapping;
@@ -25,11 +28,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Uses a real gateway and a fake ingest node.
 class InputDeadLetterServiceTest {
@@ -92,6 +99,83 @@ class InputDeadLetterServiceTest {
         assertThat(shown.toString(UTF_8)).contains("too large to keep", "\"value\":null");
         assertThat(redriven.reasons()).singleElement().asString().contains("too large to keep");
         assertThat(service.has(id, AdminCaller.EVERYTHING)).isTrue();
+    }
+
+    @Test
+    void aRedriveWaitsForTheTenantsQuota() throws Exception {
+        source.quotas = Map.of(TenantId.DEFAULT, new Quota(1100, Quota.UNLIMITED, 0.1, Quota.UNLIMITED));
+        for (int offset = 0; offset < 60; offset++) {
+            keep(offset, "wrong format", "{\"msg\":\"a\"}");
+        }
+
+        assertThat(service.redrive(List.of(), AdminCaller.EVERYTHING)).isEqualTo(new RedriveResult(60, 0, List.of()));
+    }
+
+    @Test
+    void theAlarmNamesTopicsOnlyToReadersThatMayKnowAllTenants() throws Exception {
+        keep(0, "poison at byte 1", "a");
+        keep(1, "poison at byte 2", "b");
+        DeadLetterGroups groups = new DeadLetterGroups();
+
+        service.count(AdminCaller.EVERYTHING, groups);
+
+        String total = "rejected from Kafka: 2 records, kept as dead letters";
+        assertThat(groups.describeRecords()).isEqualTo(total + "\nfrom topic orders, 2 records: poison at byte 2");
+        assertThat(Alarms.withoutTenants(groups.describeRecords())).isEqualTo(total);
+    }
+
+    /// Each rewrite forces the file and reads it again.
+    @Test
+    void aRedriveRewritesAFileOnce() throws Exception {
+        keep(0, "poison", "poison");
+        letters.keep(LongStream.rangeClosed(1, 1500).mapToObj(offset -> new InputDeadLetter(Instant.EPOCH, "kafka",
+                TenantId.DEFAULT, Signal.LOGS, "wrong format", 0, new SourceRange("orders", 0, 2 * offset, 2 * offset),
+                new InputDeadLetter.Payload(null, null, List.of(), "{\"msg\":\"a\"}".getBytes(UTF_8)))).toList(),
+                false);
+
+        RedriveResult redriven = service.redrive(List.of(), AdminCaller.EVERYTHING);
+
+        assertThat(redriven.stored()).isEqualTo(1500);
+        assertThat(source.rows()).isEqualTo(1500);
+        assertThat(letters.read(1, false)).hasSize(1);
+        assertThat(letters.stamps(1).get(1L).edits()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            OTLP_PROTO | LOGS    | {"msg":"a"}            | format: ndjson
+            OTLP_PROTO | LOGS    | [{"msg":"a"}]          | format: ndjson
+            OTLP_PROTO | LOGS    | '  {"msg":"a"}'        | format: ndjson
+            OTLP_PROTO | LOGS    | [main] INFO café       | format: text
+            OTLP_PROTO | LOGS    | {"resourceLogs":[{}]}  | format: otlp_json
+            OTLP_PROTO | LOGS    | {"resourceSpans":[{}]} | format: otlp_json, signal: traces
+            OTLP_PROTO | LOGS    | METRICS                | signal: metrics
+            OTLP_JSON  | TRACES  | TRACES                 | format: otlp_proto
+            OTLP_JSON  | METRICS | {"msg":"a"}            | format: ndjson, signal: logs
+            OTLP_JSON  | LOGS    | level=info msg=a       | format: text
+            NDJSON     | LOGS    | <13>Jan 1 host a       | format: text
+            NDJSON     | LOGS    | LOGS                   | format: otlp_proto, signal: logs
+            TEXT       | LOGS    | TRACES                 | format: otlp_proto, signal: traces
+            NDJSON     | LOGS    | {"msg":a}              |
+            OTLP_JSON  | LOGS    | {"resourceLogs":[      |
+            OTLP_PROTO | LOGS    | a\1\2binary            |
+            """)
+    void theReasonNamesTheEntryThatARecordNeeds(
+            KafkaPayloadFormat format, Signal signal, String value, @Nullable String needs) {
+        var redrive = new InputDeadLetterRedriver(List.of(new TopicMapping("t", format, signal, null, false, false)));
+        redrive.through(source.gateway);
+        byte[] bytes =
+                value.matches("[A-Z]+") ? SourceFixture.request(Signal.valueOf(value), 2) : value.getBytes(UTF_8);
+
+        Outcome outcome = redrive.send("id", new InputDeadLetter(Instant.EPOCH, "kafka", null, null, "", 0,
+                new SourceRange("t", 0, 0, 0), new InputDeadLetter.Payload(null, null, List.of(), bytes))).join();
+
+        String pattern = DeadLetterGroupKey.patternOf(((Outcome.Rejected) outcome).detail());
+        if (needs == null) {
+            assertThat(pattern).doesNotContain("looks like");
+        } else {
+            assertThat(pattern).endsWith("and would need " + needs);
+        }
     }
 
     /// A control character takes six bytes in JSON.
