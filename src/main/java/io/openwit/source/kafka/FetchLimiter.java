@@ -40,6 +40,10 @@ final class FetchLimiter {
         state.addHeldBytes(delta);
     }
 
+    long maxBytes() {
+        return maxBytes;
+    }
+
     long bytes() {
         return bytes;
     }

@@ -29,6 +29,7 @@ final class FetchedRun {
     private final TopicMapping.Stream stream;
     private final RecordRun records;
     private final boolean needsOwnBatch;
+    private final long openedNanos;
 
     /// For each record with a key, headers or a compressed value: its index in the run, the total length of these
     /// fields, and then each field with a length prefix.
@@ -39,7 +40,9 @@ final class FetchedRun {
             ByteBuffer value, List<KafkaRecord.Header> headers) implements KafkaRecord {}
 
     /// @param needsOwnBatch as in [ExportRequest#apart]; such a run has one record
-    FetchedRun(KafkaPartition partition, TopicMapping.Stream stream, RecordRun records, boolean needsOwnBatch) {
+    FetchedRun(KafkaPartition partition, TopicMapping.Stream stream, RecordRun records, boolean needsOwnBatch,
+            long openedNanos) {
+        this.openedNanos = openedNanos;
         this.partition = partition;
         this.stream = stream;
         this.records = records;
@@ -56,6 +59,14 @@ final class FetchedRun {
 
     long bytes() {
         return records.body().length() + (long) extras.size() + RECORD_BYTES * records.size();
+    }
+
+    long openedNanos() {
+        return openedNanos;
+    }
+
+    boolean isFull() {
+        return needsOwnBatch || !records.hasRoomFor(1);
     }
 
     boolean hasRoomFor(long offset, ByteBuffer value) {

@@ -42,8 +42,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
     private static final long STATUS_NANOS = 1_000_000_000L;
 
     /// While few records come, the source polls only once in this time, so that they share runs and fetches. It is
-    /// also the longest time that a run stays open. A shorter `batch_timeout_ms` replaces it.
-    private static final Duration LINGER = Duration.ofMillis(100);
+    /// also how long a run stays open, unless [RunLinger] keeps it. A shorter `batch_timeout_ms` replaces it.
+    static final Duration LINGER = Duration.ofMillis(100);
 
     /// Fewer bytes than this in [#LINGER] count as low traffic.
     private static final int LOW_TRAFFIC_BYTES = 256 << 10;
@@ -118,7 +118,8 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         rejectedRecords = new RejectedRecordWriter(partitions, gateway, deadLetters, clocks, telemetry, virtualThreads);
         limiter = new FetchLimiter(partitions, Math.min(
                 keys.get(GatewaySettings.BUFFER_BYTES) / BUFFER_DIVISOR, BYTES_PER_PROCESSOR * gateway.processors()));
-        runs = new RunSubmitter(gateway, partitions, limiter, rejectedRecords, clocks, telemetry.metrics());
+        runs = new RunSubmitter(gateway, partitions, limiter, new RunLinger(keys, limiter, gateway.admission()),
+                rejectedRecords, clocks, telemetry.metrics());
         lingerNanos = Math.min(LINGER.toMillis(), keys.get(GatewaySettings.BATCH_TIMEOUT_MS)) * 1_000_000;
         commits = new OffsetCommitter(client, KafkaSettings.commitInterval(keys), clocks, telemetry);
         handover = new PartitionHandover(
@@ -189,14 +190,15 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         }
         boolean wasCollecting = isCollecting;
         collectingSinceNanos = wasCollecting ? collectingSinceNanos : now;
-        boolean isWaiting = limiter.bytes() > 0 || rejectedRecords.isWriting();
+        boolean isWaiting = runs.busyBytes() > 0 || rejectedRecords.isWriting();
         try {
             poll(wasCollecting ? Duration.ZERO : isWaiting ? BUSY_POLL : IDLE_POLL);
         } finally {
             isCollecting = current != null && now - collectingSinceNanos < lingerNanos;
         }
         // A backlog from a distant broker also leaves polls without records, but only after a large fetch.
-        boolean isFewBytes = !isCollecting && Math.max(limiter.takeFetchedBytes(), limiter.bytes()) < LOW_TRAFFIC_BYTES;
+        boolean isFewBytes =
+                !isCollecting && Math.max(limiter.takeFetchedBytes(), runs.busyBytes()) < LOW_TRAFFIC_BYTES;
         boolean isLowTraffic = wasCollecting && current == null && isFewBytes;
         runs.submitDue(!isCollecting);
         if (isLowTraffic) {
@@ -211,7 +213,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         boolean isCompleted = false;
         try {
             // The poll waits for records, or for the answers to those in flight. [#onRecord] ends the wait.
-            telemetry.loopTimes().enter(limiter.bytes() == 0 && !isAnyPartitionPaused() ? State.IDLE : State.BLOCKED);
+            telemetry.loopTimes().enter(runs.busyBytes() == 0 && !isAnyPartitionPaused() ? State.IDLE : State.BLOCKED);
             client.poll(limit, this);
             isCompleted = true;
         } finally {

@@ -96,6 +96,9 @@ final class PartitionHandover {
     /// @param mayPoll false within a poll. In a rebalance, the group refuses commits until this thread polls again
     private void drain(List<PartitionReadState> states, Duration limit, boolean mayPoll) {
         states.forEach(state -> state.assignment().beginEnd());
+        if (limit.isPositive()) {
+            runs.submitLingering(states);
+        }
         runs.awaitAnswers(states, limit, () -> {
             try {
                 Set<PartitionReadState> failed = commits.commitAwaited(partitions.all());

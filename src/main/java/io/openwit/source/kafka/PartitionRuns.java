@@ -1,5 +1,6 @@
 package io.openwit.source.kafka;
 
+import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import java.util.ArrayList;
@@ -33,6 +34,16 @@ final class PartitionRuns {
     /// The tenant of a throttled run, until no run is queued.
     private @Nullable TenantId throttled;
 
+    /// The records before this offset were waiting when the partition was assigned.
+    private long backlogEnd;
+
+    /// When a run last filled as fast as in a backlog.
+    private @Nullable Long filledNanos;
+
+    /// Of the last accepted run; 0 before the first one.
+    private double rowsPerRecord;
+    private boolean hasHadDuplicates;
+
     @Nullable
     FetchedRun findOpen(TopicMapping.Stream stream) {
         return newest != null && newest.stream() == stream ? newest : open.get(stream);
@@ -43,12 +54,41 @@ final class PartitionRuns {
         newest = run;
         if (open.put(run.stream(), run) instanceof FetchedRun full) {
             queued.add(full);
+            if (run.openedNanos() - full.openedNanos() < RunLinger.BACKLOG_NANOS) {
+                filledNanos = run.openedNanos();
+            }
         }
     }
 
+    void setBacklogEnd(long offset) {
+        backlogEnd = offset;
+    }
+
+    boolean isOfBacklog(FetchedRun run) {
+        return run.records().offset(0) < backlogEnd
+                || filledNanos != null && run.openedNanos() - filledNanos < RunLinger.BACKLOG_NANOS;
+    }
+
+    double rowsPerRecord() {
+        return rowsPerRecord;
+    }
+
+    /// @return whether this is the partition's first answer with duplicates
+    boolean onAccepted(FetchedRun run, Accepted answer) {
+        rowsPerRecord = Math.max(1, (double) (answer.rows() + answer.duplicates()) / run.records().size());
+        boolean isFirst = answer.duplicates() > 0 && !hasHadDuplicates;
+        hasHadDuplicates |= isFirst;
+        return isFirst;
+    }
+
+    /// Whether the partition's records wait only for further ones.
+    boolean isLingering() {
+        return !open.isEmpty() && queued.isEmpty() && inFlight.isEmpty();
+    }
+
     /// Queues the open runs. A run of metrics that would wait for an earlier one stays open, and grows meanwhile.
-    void queueOpen() {
-        queueOpen(run -> !mustFollow(run, inFlight) && !mustFollow(run, queued));
+    void queueOpenExcept(Predicate<FetchedRun> lingers) {
+        queueOpen(run -> !mustFollow(run, inFlight) && !mustFollow(run, queued) && !lingers.test(run));
     }
 
     private void queueOpen(Predicate<FetchedRun> isReady) {

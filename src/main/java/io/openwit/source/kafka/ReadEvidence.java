@@ -50,7 +50,8 @@ final class ReadEvidence {
         long first = state.firstUnsettledOffset();
         // In a backlog of many partitions, each waits for its turn to be fetched.
         boolean awaitsTurn = isSaturated && !state.paused() && first == state.position();
-        if (first != next || reported.isPresent() && (awaitsTurn || first >= end)) {
+        if (first != next || reported.isPresent() && (awaitsTurn || first >= end)
+                || state.runs().isLingering() && state.status(reported).pause().isEmpty()) {
             next = first;
             readNanos = now;
         }

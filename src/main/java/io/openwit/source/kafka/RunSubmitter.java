@@ -7,6 +7,7 @@ import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
+import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Wakeup;
 import io.openwit.base.telemetry.Metrics;
 import io.openwit.gateway.ExportRequest;
@@ -55,6 +56,7 @@ final class RunSubmitter {
     private final Gateway gateway;
     private final AssignedPartitions partitions;
     private final FetchLimiter limiter;
+    private final RunLinger linger;
     private final RejectedRecordWriter rejectedRecords;
     private final Clocks clocks;
     private final Metrics metrics;
@@ -75,11 +77,12 @@ final class RunSubmitter {
 
     private record Answer(PartitionReadState state, FetchedRun run, Outcome outcome) {}
 
-    RunSubmitter(Gateway gateway, AssignedPartitions partitions, FetchLimiter limiter,
+    RunSubmitter(Gateway gateway, AssignedPartitions partitions, FetchLimiter limiter, RunLinger linger,
             RejectedRecordWriter rejectedRecords, Clocks clocks, Metrics metrics) {
         this.gateway = gateway;
         this.partitions = partitions;
         this.limiter = limiter;
+        this.linger = linger;
         this.rejectedRecords = rejectedRecords;
         this.clocks = clocks;
         this.metrics = metrics;
@@ -148,7 +151,7 @@ final class RunSubmitter {
         if (run == null || needsOwnBatch || !run.hasRoomFor(offset, value)) {
             RecordRun records =
                     gateway.newRun(state.assignment(), stream.tenant(), stream.signal(), KafkaSource.SOURCE);
-            run = new FetchedRun(state.partition(), stream, records, needsOwnBatch);
+            run = new FetchedRun(state.partition(), stream, records, needsOwnBatch, clocks.monotonicNanos());
             isNew = true;
         }
         long before = run.bytes();
@@ -172,18 +175,21 @@ final class RunSubmitter {
 
     /// Submits the runs that are due, and drops those of partitions that this node reads no more.
     ///
-    /// @param closeOpenRuns whether the open runs take no further records
+    /// @param closeOpenRuns whether the open runs take no further records, unless [RunLinger] keeps them
     void submitDue(boolean closeOpenRuns) {
         long now = clocks.monotonicNanos();
         if (now - lastSubmitCheckNanos >= MIN_SESSION.toNanos() && gateway.isInCluster()) {
             partitions.all().forEach(state -> state.assignment().requireCommit());
         }
         lastSubmitCheckNanos = now;
+        if (closeOpenRuns) {
+            linger.recount();
+        }
         for (PartitionReadState state : partitionsWithRuns) {
             if (partitions.find(state.partition()) != state) {
                 dropUnsentRuns(state);
             } else if (closeOpenRuns && !state.runs().isBackingOff()) {
-                state.runs().queueOpen();
+                state.runs().queueOpenExcept(run -> linger.keepsOpen(state, run, now));
             }
             while (state.runs().takeDue(now) instanceof FetchedRun run) {
                 submit(state, run);
@@ -192,6 +198,19 @@ final class RunSubmitter {
         }
         partitionsWithRuns.removeIf(state -> state.heldBytes() == 0);
         metrics.kafkaHeldBytes.set(limiter.bytes());
+    }
+
+    /// Submits the runs of these partitions that wait for `batch_timeout_ms`.
+    void submitLingering(Collection<PartitionReadState> states) {
+        if (linger.bytes() > 0 && expectsAnswers) {
+            states.forEach(state -> state.runs().queueOpenExcept(_ -> false));
+            submitDue(false);
+        }
+    }
+
+    /// The bytes of the runs that wait for the gateway, and not for `batch_timeout_ms`.
+    long busyBytes() {
+        return Math.max(0, limiter.bytes() - linger.bytes());
     }
 
     private void submit(PartitionReadState state, FetchedRun run) {
@@ -251,6 +270,12 @@ final class RunSubmitter {
 
     private void settle(PartitionReadState state, FetchedRun run, Outcome runOutcome) {
         RecordRun records = run.records();
+        if (runOutcome instanceof Accepted answer && state.runs().onAccepted(run, answer)) {
+            // Spans and points also match by their content.
+            LOG.info("records were read again" + (run.stream().signal() == Signal.LOGS ? "" : " or produced twice")
+                    + ", first in the batch with " + state.partition() + " offset " + records.offset(0)
+                    + ": their rows are dropped as duplicates, and the stored rows stay as they are");
+        }
         Outcome refusal = null;
         int accepted = 0;
         int end;

@@ -265,15 +265,23 @@ final class StartOffsetChooser {
         }
         LOG.log(Level.INFO, "partition assigned: {0} from={1}", new Object[] {partition, begin});
         boolean isProgressValid = isKnown && !hasShrunk;
+        if (isProgressValid && found.isCommitted && known.metadata().isEmpty() && begin < found.end) {
+            // Kafka's tools commit no metadata. A node does, once it knows the topic's id.
+            LOG.info("the group's offset was probably reset: " + partition + " from=" + begin + " end=" + found.end
+                    + "; a record that is read again is stored again if it was read more than"
+                    + " processing.dedup.request_window_seconds ago, or in another format");
+        }
         PartitionProgress progress = isProgressValid ? known : new PartitionProgress(begin, "");
         // A reader commits before it sends, so it cannot have sent records of a partition without a commit. The live
         // nodes are asked all the same, in case the operator has deleted the commit.
         boolean isNew = hasGroupRead && !isKnown && !known.equals(Unplaced.BEGINNING);
         KafkaRecordHolders holders = isNew ? gateway.routedNodes() : progress.holders();
         KafkaAssignment assignment = gateway.newAssignment(found.end, PartitionProgress.MAX_AHEAD, holders);
-        partitions.begin(
+        PartitionReadState state =
                 new PartitionReadState(partition, rule, begin, assignment, progress,
-                        isProgressValid && found.isCommitted))
-                .topicIds().onPlaced(hasShrunk && begin == range.first(), !isKnown && begin > range.first());
+                        isProgressValid && found.isCommitted);
+        state.runs().setBacklogEnd(found.end);
+        partitions.begin(state).topicIds().onPlaced(hasShrunk && begin == range.first(),
+                !isKnown && begin > range.first());
     }
 }
