@@ -5,6 +5,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.rules.RequestContext;
 import io.openwit.wire.transcode.Transcoder;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// @param source the source, as in the metric label: `grpc`, `http`, `kafka`
 /// @param trace the source ends it
 /// @param transcoder converts a body in [RequestEncoding#FOREIGN]
+/// @param recordAttributes as in [RequestContext#recordAttributes]
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record ExportRequest(
         Caller caller,
         Signal signal,
@@ -34,7 +37,8 @@ public record ExportRequest(
         boolean apart,
         String source,
         RequestTrace trace,
-        @Nullable Transcoder transcoder) {
+        @Nullable Transcoder transcoder,
+        byte[] recordAttributes) {
     public static final int MAX_IDEMPOTENCY_KEY_BYTES = 128;
 
     /// The name from the client's key; null if there is none.
@@ -51,13 +55,21 @@ public record ExportRequest(
     /// The same request, whose body has another encoding.
     public ExportRequest in(RequestEncoding other) {
         return new ExportRequest(
-                caller, signal, other, body, idempotencyKey, record, recordMillis, apart, source, trace, transcoder);
+                caller, signal, other, body, idempotencyKey, record, recordMillis, apart, source, trace, transcoder,
+                recordAttributes);
+    }
+
+    /// The same request, whose rows get the attributes of their Kafka record.
+    public ExportRequest with(byte[] attributes) {
+        return new ExportRequest(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source,
+                trace, transcoder, attributes);
     }
 
     /// The same request for a dry run, around a copy of its body.
     public ExportRequest tried(RequestBody copy) {
         return new ExportRequest(
-                caller, signal, encoding, copy, null, null, 0, false, source, RequestTrace.NONE, transcoder);
+                caller, signal, encoding, copy, null, null, 0, false, source, RequestTrace.NONE, transcoder,
+                recordAttributes);
     }
 
     /// The request for the records of a run from `from` to before `to`.
@@ -65,13 +77,15 @@ public record ExportRequest(
         SourceRange all = Objects.requireNonNull(record);
         SourceRange some = new SourceRange(all.topic(), all.partition(), run.offset(from), run.offset(to - 1));
         long millis = encoding.isLines() ? run.timeMillis(from) : 0;
-        return new ExportRequest(caller, signal, encoding, values, null, some, millis, apart, source, trace, null);
+        return new ExportRequest(caller, signal, encoding, values, null, some, millis, apart, source, trace, null,
+                run.attributes(from, to));
     }
 
     /// The same request with batches of its own.
     ExportRequest alone() {
         return new ExportRequest(
-                caller, signal, encoding, body, idempotencyKey, record, recordMillis, true, source, trace, transcoder);
+                caller, signal, encoding, body, idempotencyKey, record, recordMillis, true, source, trace, transcoder,
+                recordAttributes);
     }
 
     /// The same request as a part of a trace.
@@ -80,7 +94,7 @@ public record ExportRequest(
                 ? this
                 : new ExportRequest(
                         caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, by,
-                        transcoder);
+                        transcoder, recordAttributes);
     }
 
     /// Creates a request that is not traced.
@@ -95,7 +109,7 @@ public record ExportRequest(
             boolean apart,
             String source) {
         this(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, RequestTrace.NONE,
-                null);
+                null, RequestContext.NO_ATTRIBUTES);
     }
 
     /// Creates a request that is not a Kafka record.

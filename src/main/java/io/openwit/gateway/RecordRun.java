@@ -2,6 +2,7 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Outcome;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.encoding.JoinedRecords;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -30,6 +31,9 @@ public final class RecordRun {
     /// A larger record joins only an ordered run. A run of its own spares the gateway a copy.
     private static final int MAX_JOINED_BYTES = 64 << 10;
 
+    /// A run whose attributes have this size takes no further record.
+    private static final int MAX_ATTRIBUTE_BYTES = 1 << 20;
+
     private final KafkaAssignment assignment;
     private final RequestBody body;
     private final int maxRecords;
@@ -45,6 +49,10 @@ public final class RecordRun {
     private int[] ends = new int[16];
     private @Nullable Outcome[] outcomes = {};
     private int size;
+
+    /// The [ExportRequest#recordAttributes] of all records, and where those of each record begin.
+    private final Bytes attributes = new Bytes(0);
+    private int[] attributeStarts = new int[16];
 
     RecordRun(KafkaAssignment assignment, RequestBody body, int maxRecords, long maxBytes, boolean isOrdered) {
         this.assignment = assignment;
@@ -68,7 +76,7 @@ public final class RecordRun {
         boolean mayJoin = isOrdered
                 ? size < MAX_ORDERED_RECORDS
                 : size < maxRecords && Math.max(bytes, ends[0]) <= MAX_JOINED_BYTES;
-        return mayJoin && body.length() + bytes <= maxBytes;
+        return mayJoin && body.length() + bytes <= maxBytes && attributes.size() < MAX_ATTRIBUTE_BYTES;
     }
 
     /// Whether the records from `first` to `last` are few enough to be read as one request.
@@ -96,10 +104,32 @@ public final class RecordRun {
             offsets = Arrays.copyOf(offsets, 4 * size);
             millis = Arrays.copyOf(millis, 4 * size);
             ends = Arrays.copyOf(ends, 4 * size);
+            attributeStarts = Arrays.copyOf(attributeStarts, 4 * size);
         }
         offsets[size] = offset;
         millis[size] = Math.max(timeMillis, 0);
+        attributeStarts[size] = attributes.size();
         ends[size++] = body.length();
+    }
+
+    /// Gives attributes to the rows of the last record.
+    public void addAttributes(byte[] encoded) {
+        if (encoded.length > 0) {
+            attributes.put(encoded, 0, encoded.length);
+        }
+    }
+
+    public int attributeBytes() {
+        return attributes.size();
+    }
+
+    /// As [#start], for the attributes.
+    int attributeStart(int record) {
+        return record == size ? attributes.size() : attributeStarts[record];
+    }
+
+    byte[] attributes(int from, int to) {
+        return Arrays.copyOfRange(attributes.array(), attributeStart(from), attributeStart(to));
     }
 
     /// The number of records, with those that were removed.

@@ -116,7 +116,8 @@ final class RecordRunReader {
             return false;
         }
         joined.add(transcoder.length(), Math.toIntExact(run.offset(record) - run.offset(first)),
-                request.encoding().isLines() ? TimeUnit.MILLISECONDS.toNanos(run.timeMillis(record)) : 0);
+                request.encoding().isLines() ? TimeUnit.MILLISECONDS.toNanos(run.timeMillis(record)) : 0,
+                run.attributeStart(record + 1) - run.attributeStart(record));
         return true;
     }
 

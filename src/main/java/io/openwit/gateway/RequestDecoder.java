@@ -302,7 +302,8 @@ final class RequestDecoder {
             rows.add(copied(result.rejected() - lines, result.rowReasons(), encoding, copy));
         }
         request.body().cover(rows.stream().mapToLong(each -> each.value().length).sum());
-        pending.rejects(() -> shared.rejects().keep(request, rows));
+        ExportRequest redacted = request.with(rejectedRows.recordAttributes(request.recordAttributes()));
+        pending.rejects(() -> shared.rejects().keep(redacted, rows));
     }
 
     /// The last copy of [#rejectedRows], with a reason that says if rows are missing from it.

@@ -160,7 +160,7 @@ final class RequestToColumnsReader {
         RequestContext context = new RequestContext(
                 request.caller().tenant(), arrival(), rules, seen, request.caller().service(), isRedacted,
                 identifiesByUid, request.transcoder() instanceof Transcoder foreign ? foreign::hasId : null,
-                TimeUnit.MILLISECONDS.toNanos(request.recordMillis()), records);
+                TimeUnit.MILLISECONDS.toNanos(request.recordMillis()), records, request.recordAttributes());
         with.read(signal, bytes, 0, length, context, inProgress, result);
         return with.times();
     }

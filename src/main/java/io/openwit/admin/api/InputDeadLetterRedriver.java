@@ -16,8 +16,13 @@ import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
 import io.openwit.source.kafka.KafkaPayloadFormat;
+import io.openwit.source.kafka.RecordAttributes;
 import io.openwit.source.kafka.TopicMapping;
+import io.openwit.source.kafka.client.KafkaPartition;
 import io.openwit.source.kafka.client.KafkaRecord;
+import io.openwit.wire.encoding.ByteSink;
+import io.openwit.wire.rules.RequestContext;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -98,12 +103,10 @@ final class InputDeadLetterRedriver {
             TopicMapping rule = ruleOf(record)
                     .orElseThrow(() -> new IllegalArgumentException(
                             "no pattern in ingestion.kafka.topics matches " + record.topic()));
-            List<KafkaRecord.Header> headers = deadLetter.payload().headers().stream()
-                    .map(header -> new KafkaRecord.Header(header.getKey(), header.getValue()))
-                    .toList();
-            TopicMapping.Stream stream = rule.streamOf(record.topic(), headers);
+            TopicMapping.Stream stream = rule.streamOf(record.topic(), headersOf(deadLetter));
             return body -> {
-                ExportRequest request = rule.request(stream, body, record, deadLetter.recordMillis(), false);
+                ExportRequest request = rule.request(stream, body, record, deadLetter.recordMillis(), false)
+                        .with(attributesOf(deadLetter));
                 return encoding == null ? request : request.in(encodingOf(encoding, record));
             };
         }
@@ -123,7 +126,26 @@ final class InputDeadLetterRedriver {
                 record,
                 deadLetter.recordMillis(),
                 false,
-                deadLetter.source());
+                deadLetter.source()).with(attributesOf(deadLetter));
+    }
+
+    private static List<KafkaRecord.Header> headersOf(InputDeadLetter deadLetter) {
+        return deadLetter.payload().headers().stream()
+                .map(header -> new KafkaRecord.Header(header.getKey(), header.getValue())).toList();
+    }
+
+    /// Rejected rows keep the attributes that they had. Otherwise the topic's present entry chooses them.
+    private byte[] attributesOf(InputDeadLetter deadLetter) {
+        if (deadLetter.payload().attributes() instanceof byte[] kept) {
+            return kept;
+        }
+        if (!(deadLetter.record() instanceof SourceRange record)) {
+            return RequestContext.NO_ATTRIBUTES;
+        }
+        return ruleOf(record).map(TopicMapping::attributes).orElse(RecordAttributes.NONE).encode(
+                new KafkaPartition(record.topic(), record.partition()), record.first(),
+                deadLetter.payload().key() instanceof byte[] key ? ByteBuffer.wrap(key) : null, headersOf(deadLetter),
+                new ByteSink(ByteSink.MAX_BYTES));
     }
 
     private Optional<TopicMapping> ruleOf(SourceRange record) {

@@ -148,7 +148,8 @@ public final class RejectedInputRecorder implements RejectedRowSink {
                         rejected.encoding().name().toLowerCase(Locale.ROOT),
                         null,
                         List.of(),
-                        none ? null : rejected.value()));
+                        none ? null : rejected.value(),
+                        request.recordAttributes().length == 0 ? null : request.recordAttributes()));
     }
 
     /// Call this when the gateway has ended.

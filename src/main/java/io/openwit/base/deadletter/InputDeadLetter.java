@@ -51,12 +51,19 @@ public record InputDeadLetter(
     /// @param headers headers of the record, in their order
     /// @param value value of the record, or a request that contains only the rejected rows, as far as they could be
     ///     kept; null if there is none
+    /// @param attributes what rejected rows get of their Kafka record, in the gateway's terms; null if nothing
     public record Payload(
             @Nullable String encoding,
             byte @Nullable [] key,
             List<Map.Entry<String, byte[]>> headers,
-            byte @Nullable [] value) {
+            byte @Nullable [] value,
+            byte @Nullable [] attributes) {
         static final Payload NONE = new Payload(null, null, List.of(), null);
+
+        public Payload(@Nullable String encoding, byte @Nullable [] key, List<Map.Entry<String, byte[]>> headers,
+                byte @Nullable [] value) {
+            this(encoding, key, headers, value, null);
+        }
 
         /// Approximate size on the heap.
         public long bytes() {
@@ -64,7 +71,7 @@ public record InputDeadLetter(
             for (Map.Entry<String, byte[]> header : headers) {
                 bytes += header.getKey().length() + header.getValue().length;
             }
-            return bytes;
+            return bytes + (attributes == null ? 0 : attributes.length);
         }
     }
 
@@ -126,6 +133,9 @@ public record InputDeadLetter(
         }
         json.writeEndArray();
         writeBytes(json, "value", payload.value);
+        if (payload.attributes != null) {
+            json.writeBinaryField("attributes", payload.attributes);
+        }
     }
 
     private static void writeBytes(JsonGenerator json, String name, byte @Nullable [] bytes) throws IOException {
@@ -197,7 +207,9 @@ public record InputDeadLetter(
             json.nextToken();
         }
         json.nextToken();
-        return new Payload(encoding, key, headers, readBytes(json));
+        byte[] value = readBytes(json);
+        return new Payload(encoding, key, headers, value,
+                "attributes".equals(json.nextFieldName()) ? readBytes(json) : null);
     }
 
     private static byte @Nullable [] readBytes(JsonParser json) throws IOException {

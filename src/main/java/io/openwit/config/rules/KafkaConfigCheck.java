@@ -8,6 +8,7 @@ import io.openwit.gateway.access.AccessSettings;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.kafka.KafkaPayloadFormat;
 import io.openwit.source.kafka.KafkaSettings;
+import io.openwit.source.kafka.RecordAttributes;
 import io.openwit.source.kafka.TopicMapping;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,11 +19,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Reads and checks the section `ingestion.kafka` of the configuration.
 public final class KafkaConfigCheck {
     private static final Set<String> FIELDS =
-            Set.of("pattern", "format", "signal", "tenant", "service", "from_header", "on_error");
+            Set.of("pattern", "format", "signal", "tenant", "service", "from_header", "on_error", "attributes",
+                    "headers");
 
     /// Properties that are set elsewhere, with the advice to give.
     private static final Map<String, String> ELSEWHERE = Map.of(
@@ -104,9 +107,15 @@ public final class KafkaConfigCheck {
                     fields.get("service"),
                     fromHeader,
                     config.get(AccessSettings.TENANT_HEADER).orElse(null),
-                    stops(fields.getOrDefault("on_error", "dead_letter"))));
+                    stops(fields.getOrDefault("on_error", "dead_letter")),
+                    new RecordAttributes(names(fields, "attributes"), names(fields, "headers"))));
         }
         return rules;
+    }
+
+    private static List<String> names(Map<String, String> fields, String list) {
+        return Stream.of(fields.getOrDefault(list, "").replaceAll("^\\[|]$", "").split(",")).map(String::strip)
+                .filter(name -> !name.isEmpty()).toList();
     }
 
     private static KafkaPayloadFormat format(String label) {

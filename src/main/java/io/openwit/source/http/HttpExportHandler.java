@@ -26,6 +26,7 @@ import io.openwit.source.BodyReader;
 import io.openwit.source.SourceRejectionCounter;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import io.openwit.wire.otlp.answer.RpcStatus.Code;
+import io.openwit.wire.rules.RequestContext;
 import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.HashMap;
@@ -252,7 +253,7 @@ final class HttpExportHandler {
         shares.take(caller.tenant(), 1);
         ExportRequest request = new ExportRequest(
                 caller, target.protocol.signal(), plan.encoding(), body, head.header(IDEMPOTENCY_KEY), null, 0,
-                head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder());
+                head.asksFor(COUNT_ROWS), SOURCE, exchange.trace(), plan.transcoder(), RequestContext.NO_ATTRIBUTES);
         exchange.admit(
                 new IncomingHttpExportCall(source, exchange, request, plan, charset, HttpDryRuns.isAsked(head), wait));
         return null;

@@ -12,6 +12,7 @@ import io.openwit.source.kafka.client.KafkaPartition;
 import io.openwit.source.kafka.client.KafkaRecord;
 import io.openwit.wire.columnar.bytes.Bytes;
 import io.openwit.wire.columnar.bytes.LittleEndian;
+import io.openwit.wire.encoding.ByteSink;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,8 @@ final class FetchedRun {
     }
 
     long bytes() {
-        return records.body().length() + (long) extras.size() + RECORD_BYTES * records.size();
+        return records.body().length() + (long) extras.size() + records.attributeBytes()
+                + RECORD_BYTES * records.size();
     }
 
     long openedNanos() {
@@ -77,10 +79,11 @@ final class FetchedRun {
     ///
     /// @param value without compression
     /// @param compressed the value as it was sent; null if it was not compressed
-    void add(KafkaRecord record, List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer compressed)
-            throws BodyRejectedException {
+    void add(KafkaRecord record, List<KafkaRecord.Header> headers, ByteBuffer value, @Nullable ByteBuffer compressed,
+            RecordAttributes wanted, ByteSink scratch) throws BodyRejectedException {
         ByteBuffer key = record.key();
         long timeMillis = record.timeMillis();
+        byte[] attributes = wanted.encode(partition, record.offset(), key, headers, scratch);
         records.body().write(value);
         if (key != null || compressed != null || !headers.isEmpty()) {
             extras.putInt(records.size());
@@ -94,6 +97,7 @@ final class FetchedRun {
             LittleEndian.putInt(extras.array(), lengthAt, extras.size() - lengthAt - Integer.BYTES);
         }
         records.add(record.offset(), timeMillis);
+        records.addAttributes(attributes);
     }
 
     /// Truncates the field to one byte more than a dead letter keeps, so that long fields cannot fill the heap.

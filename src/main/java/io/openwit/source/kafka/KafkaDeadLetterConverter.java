@@ -94,7 +94,7 @@ final class KafkaDeadLetterConverter {
         return kept;
     }
 
-    private static byte @Nullable [] copy(@Nullable ByteBuffer bytes, int maxBytes) {
+    static byte @Nullable [] copy(@Nullable ByteBuffer bytes, int maxBytes) {
         if (bytes == null) {
             return null;
         }

@@ -19,6 +19,7 @@ import io.openwit.base.keys.YamlValue.Items;
 import io.openwit.base.keys.YamlValue.Text;
 import io.openwit.source.kafka.client.KafkaClientOpener;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,8 +48,10 @@ public final class KafkaSettings {
             "ingestion.kafka.group_id", TEXT, "openwit", "the consumer group");
     public static final ConfigKey<List<Map<String, String>>> KAFKA_TOPICS = SECTION.key(
             "ingestion.kafka.topics", TOPICS, List.of(),
-            "topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error}; format is"
-                    + " otlp_proto, otlp_json, ndjson, text or multiline; on_error is dead_letter or stop");
+            "topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error, attributes,"
+                    + " headers}; format is otlp_proto, otlp_json, ndjson, text or multiline; on_error is dead_letter"
+                    + " or stop; attributes (topic, partition, offset, key) and headers list what rows keep of their"
+                    + " record");
     public static final ConfigKey<KafkaClientOpener> KAFKA_CLIENT = SECTION.key(
             "ingestion.kafka.client", choice(KafkaClientOpener.class), KafkaClientOpener.AUTO,
             "librdkafka, java, or auto: librdkafka if its library is installed, otherwise java");
@@ -85,7 +88,17 @@ public final class KafkaSettings {
         if (value instanceof Text(String name, _) && name.matches("[\\w.*{}-]+")) {
             return Map.of("pattern", name);
         }
-        return TEXT_FIELDS.reader().read(value, parts);
+        if (!(value instanceof YamlValue.Fields entry)) {
+            throw new IllegalArgumentException();
+        }
+        Map<String, String> fields = new LinkedHashMap<>();
+        entry.values().forEach((name, field) -> fields.put(name, switch (field.value()) {
+            case Text(String text, _) -> text;
+            case Items names when name.equals("attributes") || name.equals("headers") ->
+                list(TEXT).reader().read(names, parts).toString();
+            case YamlValue _ -> throw new IllegalArgumentException();
+        }));
+        return fields;
     }
 
     /// Also reads a list from text, such as the value of a variable: `a, b` or `[a, b]`.

@@ -18,6 +18,7 @@ import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader;
 import io.openwit.source.RequestBodyCompression;
 import io.openwit.source.kafka.client.KafkaRecord;
+import io.openwit.wire.encoding.ByteSink;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
@@ -62,6 +63,7 @@ final class RunSubmitter {
     private final Metrics metrics;
     private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
     private final Wakeup answered = new Wakeup();
+    private final ByteSink scratch = new ByteSink(ByteSink.MAX_BYTES);
     private volatile boolean expectsAnswers = true;
 
     /// The partitions that hold runs, including those that have been revoked or given a new start offset.
@@ -159,7 +161,7 @@ final class RunSubmitter {
             if (isNew) {
                 run.records().body().expect(expectedBytes);
             }
-            run.add(record, headers, value, compressed);
+            run.add(record, headers, value, compressed, state.rule().attributes(), scratch);
         } finally {
             if (run.records().size() == 0) {
                 run.records().body().close();

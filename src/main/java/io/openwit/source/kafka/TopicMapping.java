@@ -51,6 +51,7 @@ public final class TopicMapping {
     private final @Nullable String service;
     private final boolean fromHeader;
     private final boolean stopsOnError;
+    private final RecordAttributes attributes;
 
     /// The header that names the tenant of a record without the header `tenant`, in any case of letters.
     private final @Nullable String tenantHeader;
@@ -64,11 +65,11 @@ public final class TopicMapping {
         Stream of(List<KafkaRecord.Header> headers);
     }
 
-    /// A rule without a fixed service or a further header.
+    /// A rule without a fixed service, a further header or attributes.
     public TopicMapping(
             String pattern, KafkaPayloadFormat format, @Nullable Signal signal, @Nullable TenantId tenant,
             boolean fromHeader, boolean stopsOnError) {
-        this(pattern, format, signal, tenant, null, fromHeader, null, stopsOnError);
+        this(pattern, format, signal, tenant, null, fromHeader, null, stopsOnError, RecordAttributes.NONE);
     }
 
     /// @param signal null if the topic's name or a header gives it
@@ -85,7 +86,8 @@ public final class TopicMapping {
             @Nullable String service,
             boolean fromHeader,
             @Nullable String tenantHeader,
-            boolean stopsOnError) {
+            boolean stopsOnError,
+            RecordAttributes attributes) {
         if (format.isLogLines() && (signal != null && signal != Signal.LOGS || pattern.contains(SIGNAL))) {
             throw new IllegalArgumentException("pattern \"" + pattern + "\": " + format.label() + " is for logs only");
         }
@@ -116,6 +118,7 @@ public final class TopicMapping {
         this.fromHeader = fromHeader;
         this.tenantHeader = tenantHeader;
         this.stopsOnError = stopsOnError;
+        this.attributes = attributes;
         regex = Pattern.compile(
                 regex("(?<signal>" + SIGNALS + ")", "(?<tenant>%s[A-Za-z0-9_-]{0,63}?)", "(?<service>%s%s*?)"));
     }
@@ -156,6 +159,10 @@ public final class TopicMapping {
 
     public KafkaPayloadFormat format() {
         return format;
+    }
+
+    public RecordAttributes attributes() {
+        return attributes;
     }
 
     boolean stopsOnError() {

@@ -11,6 +11,7 @@ public final class JoinedRecords {
     private final int[] ends = new int[MAX];
     private final int[] distances = new int[MAX];
     private final long[] nanos = new long[MAX];
+    private final int[] attributeBytes = new int[MAX];
     private int count;
 
     public void clear() {
@@ -20,7 +21,9 @@ public final class JoinedRecords {
     /// @param end the position behind the record's request
     /// @param distance the record's offset minus that of the first record
     /// @param timeNanos since 1970, for logs without a time; or 0
-    public void add(int end, int distance, long timeNanos) {
+    /// @param attributes the record's bytes among the attributes of all records
+    public void add(int end, int distance, long timeNanos, int attributes) {
+        attributeBytes[count] = attributes;
         ends[count] = end;
         distances[count] = distance;
         nanos[count++] = timeNanos;
@@ -37,6 +40,10 @@ public final class JoinedRecords {
 
     public int distance(int record) {
         return distances[record];
+    }
+
+    public int attributeBytes(int record) {
+        return attributeBytes[record];
     }
 
     public long timeNanos(int record) {

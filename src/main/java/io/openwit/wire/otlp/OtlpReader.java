@@ -220,13 +220,17 @@ public final class OtlpReader {
             row.sent.defaultResource = defaultResource.length() == 0
                     ? 0
                     : protobuf.append(defaultResource.array(), defaultResource.length());
+            // The attributes of all records are appended first, because the shaper takes back only the last bytes.
+            byte[] ofRecords = context.recordAttributes();
+            int attributesAt = ofRecords.length == 0 ? 0 : Slice.at(protobuf.append(ofRecords, ofRecords.length));
             RowShaper shaper = shaperOf(signal, context.rules());
             rows.shapeWith(signal, shaper, context.rules());
             JoinedRecords records = context.records();
             if (records == null) {
+                rows.record(0, Slice.of(attributesAt, ofRecords.length));
                 request(reader, offset, end);
             } else {
-                requests(reader, records);
+                requests(reader, records, attributesAt);
             }
             rows.store();
             if (shaper != null) {
@@ -243,9 +247,12 @@ public final class OtlpReader {
         }
     }
 
-    private void requests(OtlpRowReader reader, JoinedRecords joined) throws MalformedRequestException {
+    private void requests(OtlpRowReader reader, JoinedRecords joined, int attributesAt)
+            throws MalformedRequestException {
+        int at = attributesAt;
         for (int i = 0; i < joined.count(); i++) {
-            rows.record(joined.distance(i));
+            rows.record(joined.distance(i), Slice.of(at, joined.attributeBytes(i)));
+            at += joined.attributeBytes(i);
             logs.recordNanos = joined.timeNanos(i);
             request(reader, joined.start(i), joined.start(i + 1));
         }

@@ -98,13 +98,23 @@ public final class RejectedRowCopier {
     ///
     /// @param body as passed to [OtlpReader#read], from 0 on
     public byte[] whole(Signal signal, byte[] body, int length, int maxBytes) {
+        return whole(OtlpMessageSchemas.request(signal), body, length, maxBytes);
+    }
+
+    /// Returns a copy of the attributes of a Kafka record, which are the fields of a Resource.
+    public byte[] recordAttributes(byte[] fields) {
+        return fields.length == 0 ? fields : whole(OtlpMessageSchemas.RESOURCE,
+                Arrays.copyOf(fields, fields.length + ByteSink.SLACK_BYTES), fields.length, ByteSink.MAX_BYTES);
+    }
+
+    private byte[] whole(MessageType type, byte[] body, int length, int maxBytes) {
         ByteSink copy = new ByteSink(maxBytes);
         protobuf.open(body, length, length);
         try {
             int at = 0;
             while (at < length) {
                 int behind = protobuf.skip(protobuf.head(at, length), length);
-                redacted.field(OtlpMessageSchemas.request(signal), at, behind, copy);
+                redacted.field(type, at, behind, copy);
                 at = behind;
             }
             return Arrays.copyOf(copy.array(), copy.length());

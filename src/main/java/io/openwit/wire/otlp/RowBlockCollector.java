@@ -8,7 +8,6 @@ import io.openwit.wire.columnar.RowBlockMetadata;
 import io.openwit.wire.columnar.bytes.Slice;
 import io.openwit.wire.encoding.LargeRequestException;
 import io.openwit.wire.encoding.MalformedRequestException;
-import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.otlp.answer.CorrectionReason;
 import io.openwit.wire.otlp.answer.RejectReason;
 import io.openwit.wire.otlp.answer.RequestRowOutcomes;
@@ -101,6 +100,9 @@ final class RowBlockCollector {
     /// What each resource gets without a [#shaper].
     private AddedAttributes defaults = AddedAttributes.NONE;
 
+    /// What each row gets of its Kafka record.
+    private AddedAttributes ofRecord = AddedAttributes.NONE;
+
     private @Nullable OtlpRowReader reader;
     private @Nullable OpenBatchProvider target;
     private @Nullable RequestRowOutcomes result;
@@ -151,7 +153,6 @@ final class RowBlockCollector {
         this.result = result;
         columns = null;
         chargedTo = offset;
-        block.record = 0;
         Arrays.fill(recordTimes, 0);
         scopeParsed = false;
         sharedEntries = 0;
@@ -166,9 +167,7 @@ final class RowBlockCollector {
             next.open(rules, result().rules());
         }
         long service = row.sent.defaultResource;
-        defaults = service == 0
-                ? AddedAttributes.NONE
-                : new AddedAttributes(new long[] {row.protobuf.first(ResourceTag.ATTRIBUTES, service)}, 0, 0);
+        defaults = service == 0 ? AddedAttributes.NONE : AddedAttributes.defaultsIn(row.protobuf, service);
         resourceAndScope.open(signal, rules, next != null || service != 0);
     }
 
@@ -192,9 +191,12 @@ final class RowBlockCollector {
         columns = null;
     }
 
-    /// Sets [RowBlockMetadata#record] for the following rows.
-    void record(int distance) {
+    /// Sets [RowBlockMetadata#record] and [UndecodedRow#recordAttributes] for the following rows.
+    void record(int distance, long attributes) throws MalformedRequestException {
         block.record = distance;
+        row.sent.recordAttributes = attributes;
+        ofRecord = Slice.length(attributes) == 0 ? AddedAttributes.NONE
+                : AddedAttributes.defaultsIn(row.protobuf, attributes);
     }
 
     /// Sets the resource of the following rows.
@@ -256,7 +258,11 @@ final class RowBlockCollector {
     /// @return the [Slice] of the message to read, or [RowShaper#DISCARDED]
     long admit(int from, int end) throws MalformedRequestException {
         long sent = Slice.of(from, end - from);
-        return shaper == null ? sent : shape(shaper, sent);
+        if (shaper != null) {
+            return shape(shaper, sent);
+        }
+        chargedTo -= ofRecord.bytes;
+        return sent;
     }
 
     private long shape(RowShaper rules, long sent) throws MalformedRequestException {
@@ -272,9 +278,9 @@ final class RowBlockCollector {
         return message;
     }
 
-    /// What the rules add to the row that [#admit] has returned.
+    /// What the rules and its Kafka record add to the row that [#admit] has returned.
     AddedAttributes added() {
-        return shaper == null ? AddedAttributes.NONE : shaper.ofRow();
+        return shaper == null ? ofRecord : shaper.ofRow();
     }
 
     /// Begins a row. A row that is larger than the limit of a block has a block to itself.

@@ -204,7 +204,8 @@ final class RowShaper {
     /// @return the [Slice] to decode in its place, or [#DISCARDED]
     long shape(long message) throws MalformedRequestException {
         rowNumber++;
-        return hasOnlyConstants && !outcomes.wantsNote(rowNumber) ? message : apply(message);
+        return hasOnlyConstants && sent.recordAttributes == 0 && !outcomes.wantsNote(rowNumber) ? message
+                : apply(message);
     }
 
     private long apply(long message) throws MalformedRequestException {
@@ -227,8 +228,8 @@ final class RowShaper {
             seeTimes();
             return DISCARDED;
         }
-        if (sets.length > 0 || bodies != null) {
-            ofRows.of(set, 0);
+        if (sets.length > 0 || bodies != null || sent.recordAttributes != 0) {
+            ofRows.of(set, sent.recordAttributes);
             ofResources.of(set, sent.parsedResource);
         }
         return sent.message;

@@ -12,6 +12,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.encoding.MetricKind;
 import io.openwit.wire.encoding.OtlpTags.EventTag;
 import io.openwit.wire.encoding.OtlpTags.KeyValueTag;
+import io.openwit.wire.encoding.OtlpTags.ResourceTag;
 import io.openwit.wire.encoding.OtlpTags.SpanTag;
 import io.openwit.wire.encoding.OtlpTags.ValueTag;
 import io.openwit.wire.encoding.ProtobufReader;
@@ -36,6 +37,9 @@ final class UndecodedRow {
 
     /// The field of a Resource with the service of rows that name none; 0 if the request has no such default.
     long defaultResource;
+
+    /// The attributes of the row's Kafka record, as the fields of a Resource; 0 if no record of the request has any.
+    long recordAttributes;
 
     long scope;
     long scopeUrl;
@@ -142,7 +146,10 @@ final class UndecodedRow {
         if (text != 0) {
             into.setSentText(protobuf.bytes(), text);
         } else {
-            setAttribute(entry != 0 ? entry : entry(Slice.at(message), from, tag, key), into);
+            entry = entry != 0 ? entry : entry(Slice.at(message), from, tag, key);
+            setAttribute(
+                    entry != 0 || recordAttributes == 0 ? entry : entry(recordAttributes, ResourceTag.ATTRIBUTES, key),
+                    into);
         }
     }
 

@@ -16,10 +16,14 @@ import org.jspecify.annotations.Nullable;
 /// @param recordNanos the time since 1970 for log records that have none, unless it is 0 or out of range; no part of
 ///     their fingerprints
 /// @param records the Kafka records of which the request consists, each with its own time; null if it is one request
+/// @param recordAttributes what the rows get of their Kafka records, as the fields of a Resource in protobuf, record
+///     after record; no part of their fingerprints
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record RequestContext(
         TenantId tenant, RequestArrival arrival, RowRules rules, SeenAttributeKeys seen,
         @Nullable String defaultService, boolean isRedacted, boolean identifiesByUid, @Nullable IntPredicate hasId,
-        long recordNanos, @Nullable JoinedRecords records) {
+        long recordNanos, @Nullable JoinedRecords records, byte[] recordAttributes) {
+    public static final byte[] NO_ATTRIBUTES = {};
     /// The context of a request of the default tenant, without rules.
     public static RequestContext of(RequestArrival arrival) {
         return of(TenantId.DEFAULT, arrival, RowRules.NONE, SeenAttributeKeys.NONE);
@@ -27,6 +31,6 @@ public record RequestContext(
 
     /// The context of a request to which its source adds nothing.
     public static RequestContext of(TenantId tenant, RequestArrival arrival, RowRules rules, SeenAttributeKeys seen) {
-        return new RequestContext(tenant, arrival, rules, seen, null, false, false, null, 0, null);
+        return new RequestContext(tenant, arrival, rules, seen, null, false, false, null, 0, null, NO_ATTRIBUTES);
     }
 }

@@ -83,6 +83,8 @@ class KafkaConfigCheckTest {
     @CsvSource(delimiter = '|', value = {"topics=[app] | {pattern: \"app\", signal: logs}",
         "topics=*.app | {pattern: \"*.app\", format: ndjson}", "topics=[[app]] | each entry must be a name or {",
         "topics={pattern: app, signal: logs} | each entry must be a name or {", "brokers=[] | brokers is required",
+        "topics=[{pattern: otlp_logs, attributes: true}] | a list of topic, partition, offset and key, not true",
+        "topics=[{pattern: otlp_logs, headers: [x-*]}] | up to 16 names, without *",
         "brokers=[{host: a}] | each entry must be HOST:PORT"})
     void aMistakeShowsWhatToWrite(String set, String advice) {
         assertThatThrownBy(() -> read(ENABLED, BROKERS, TOPICS, "ingestion.kafka." + set)).hasMessageContaining(advice);

@@ -1,6 +1,11 @@
 package io.openwit.wire.otlp.shaping;
 
+import io.openwit.wire.columnar.bytes.LongArrayList;
 import io.openwit.wire.columnar.bytes.Slice;
+import io.openwit.wire.encoding.MalformedRequestException;
+import io.openwit.wire.encoding.OtlpTags.ResourceTag;
+import io.openwit.wire.encoding.ProtobufReader;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +40,16 @@ public final class AddedAttributes {
         this.column = column;
         this.entries = entries;
         code = (long) (entries.length - overwriting) << Integer.SIZE | overwriting;
+    }
+
+    /// @param fields the slice of a Resource's fields
+    public static AddedAttributes defaultsIn(ProtobufReader protobuf, long fields) throws MalformedRequestException {
+        LongArrayList found = new LongArrayList(8);
+        int tag = ResourceTag.ATTRIBUTES;
+        for (long entry = protobuf.first(tag, fields); entry != 0; entry = protobuf.after(entry, tag, fields)) {
+            found.put(entry);
+        }
+        return new AddedAttributes(Arrays.copyOf(found.array, found.size), 0, 0);
     }
 
     /// How many of a list's entries the client has sent.

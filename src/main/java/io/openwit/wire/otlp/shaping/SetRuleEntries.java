@@ -116,7 +116,7 @@ public final class SetRuleEntries {
     }
 
     /// @param rules those that compute must have met the row
-    /// @param parsed the fields of a Resource that `parse` has found; its attributes are defaults too
+    /// @param parsed the fields of a Resource from `parse` or a Kafka record; its attributes are defaults too
     /// @return the same object as before if the arguments add the same attributes
     public AddedAttributes of(long rules, long parsed) throws MalformedRequestException {
         long adding = rules & withEntries;
