@@ -61,21 +61,22 @@ class KafkaChoresTest {
 
     @Test
     void recordsOfAForgottenFormatAreCountedByTopicAndReasonUntilTheirRedrive() throws Exception {
-        broker.send(name, 0, IntStream.range(0, 3000)
+        broker.send(name, 0, IntStream.range(0, 6000)
                 .mapToObj(i -> ("{\"" + "k".repeat(1 + i % 40) + "\":" + i + "}").getBytes(UTF_8)).toList());
         String hint = "the record looks like JSON lines, and would need format: ndjson";
-        try (NodeInJvm node = read("signal: logs", 3000)) {
+        try (NodeInJvm node = read("signal: logs", 6000)) {
             Ended ls = run(node, "deadletter", "ls");
 
             assertThat(ls.out().lines()).hasSize(101);
-            assertThat(ls.errors()).contains("3,000 dead letters in all", "3,000  topic " + name + ": " + hint);
+            assertThat(Files.size(directory.resolve("n1/deadletter/records-000001.jsonl"))).isLessThan(2_200_000);
+            assertThat(ls.errors()).contains("6,000 dead letters in all", "6,000  topic " + name + ": " + hint);
         }
-        try (NodeInJvm node = read("format: ndjson", 3000)) {
+        try (NodeInJvm node = read("format: ndjson", 6000)) {
             await().atMost(LIMIT).untilAsserted(() -> assertThat(run(node, "top", "--once").out()).contains(
-                    "\nrejected from Kafka: 3,000 records", "from topic " + name + ", 3,000 records: " + hint));
+                    "\nrejected from Kafka: 6,000 records", "from topic " + name + ", 6,000 records: " + hint));
 
-            assertThat(run(node, "deadletter", "redrive").out()).isEqualTo("3000 stored, 0 refused\n");
-            assertThat(values(node, "count(*)", "logs")).containsExactly("3000");
+            assertThat(run(node, "deadletter", "redrive").out()).isEqualTo("6000 stored, 0 refused\n");
+            assertThat(values(node, "count(*)", "logs")).containsExactly("6000");
             assertThat(node.admin("/health/ready")).doesNotContain("dead-records");
         }
     }

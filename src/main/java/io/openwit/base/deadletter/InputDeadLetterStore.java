@@ -173,7 +173,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
         return keep(List.of(letter), true).get(0);
     }
 
-    /// Stores dead letters with one write. If a dead letter does not fit, smaller ones after it can still be stored.
+    /// Stores dead letters with one write for each file. If a dead letter does not fit, smaller ones after it can still be stored.
     ///
     /// @param force whether the dead letters must be durable when this returns
     /// @return the indexes in `deadLetters` of those that were stored
@@ -192,7 +192,7 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
             }
         }
         if (!kept.isEmpty()) {
-            append(lines, force);
+            appendInPieces(lines, force);
             kept.stream().mapToObj(deadLetters::get).forEach(letter -> telemetry
                     .metrics()
                     .deadLetters
@@ -201,6 +201,16 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
             refresh();
         }
         return kept;
+    }
+
+    /// Keeps the files small, because a count and a redrive read each file whole.
+    private void appendInPieces(List<ByteBuffer> lines, boolean force) throws IOException {
+        for (int from = 0, to = 0; from < lines.size(); from = to) {
+            for (long bytes = 0; to < lines.size() && bytes < FILE_BYTES; to++) {
+                bytes += lines.get(to).remaining();
+            }
+            append(lines.subList(from, to), force);
+        }
     }
 
     private void append(List<ByteBuffer> lines, boolean force) throws IOException {
