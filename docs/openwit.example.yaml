@@ -55,15 +55,16 @@ ingestion:
     # request is split over several batches
     batch_bytes: 4MiB
     # maximum milliseconds from a batch's first row until it closes; a small batch waits at most a twentieth of this for
-    # more requests
+    # more requests; if this key is set, Kafka's records wait for all of it
     batch_timeout_ms: 200
   kafka:
     # HOST:PORT of the brokers, as a list or separated by commas
     brokers: ""
     # the consumer group
     group_id: openwit
-    # topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error}; format is otlp_proto,
-    # otlp_json, ndjson, text or multiline; on_error is dead_letter or stop
+    # topics to read: names, or {pattern, format, signal, tenant, service, from_header, on_error, attributes, headers};
+    # format is otlp_proto, otlp_json, ndjson, text or multiline; on_error is dead_letter or stop; attributes (topic,
+    # partition, offset, key) and headers list what rows keep of their record
     topics: []
     # librdkafka, java, or auto: librdkafka if its library is installed, otherwise java
     client: auto

@@ -95,7 +95,7 @@ class RefusedInputTest {
     private void assertTold(RunningNode node) throws Exception {
         List<String> letters = letters(node);
         String rows = only(letters, "orders/0 offset 1: time is too far");
-        String record = only(letters, "orders/0 offset 0: not an OTLP request");
+        String record = only(letters, "orders/0 offset 0: the record looks like OTLP in JSON");
         assertThat(List.of(rows, record))
                 .allMatch(line -> line.startsWith("records-") && line.contains(" acme ") && line.contains(" logs "));
         assertThat(only(letters, "http: time is too far")).startsWith("rows-").contains(" default ", " logs ", " 1 ");

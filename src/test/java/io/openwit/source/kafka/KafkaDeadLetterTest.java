@@ -56,7 +56,7 @@ class KafkaDeadLetterTest extends KafkaSourceFixture {
 
         await().atMost(LIMIT).until(() -> committed(0) == records + 1);
         assertThat(letters()).hasSize(records / 100)
-                .allMatch(letter -> letter.reason().startsWith("not an OTLP request")
+                .allMatch(letter -> letter.reason().contains("not an OTLP request")
                         && letter.record().first() % 100 == 99 && letter.tenant() != null);
         assertThat(server.rows()).isEqualTo(records - records / 100);
     }
