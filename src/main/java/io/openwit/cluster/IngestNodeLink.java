@@ -3,6 +3,7 @@ package io.openwit.cluster;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.KafkaRecordHolders;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.RowMask;
@@ -13,7 +14,8 @@ import java.util.Optional;
 
 /// One ingest node of the cluster as a gateway uses it. Thread-safe.
 record IngestNodeLink(
-        Connection connection, IngestNodeProbe probe, ReroutedDuplicateLookup formerOwners, KafkaOffsetClaimer claimer)
+        NodeId name, Connection connection, IngestNodeProbe probe, ReroutedDuplicateLookup formerOwners,
+        KafkaOffsetClaimer claimer)
         implements
             ClusterIngestNode {
 
@@ -24,14 +26,14 @@ record IngestNodeLink(
     @Override
     public Outcome consume(Batch batch) {
         // The node may be found to hang while the batch waits for the lookups.
-        return formerOwners.send(batch, connection, asked -> probe.isHung()
+        return formerOwners.send(batch, name, asked -> probe.isHung()
                 ? new Unavailable("the ingest node does not answer")
                 : connection.consumer().consume(asked));
     }
 
     @Override
-    public RowMask lookUp(BatchHeader header, boolean isRefused) {
-        return formerOwners.lookUp(header, connection, isRefused);
+    public RowMask lookUp(Batch batch, boolean isRefused) {
+        return formerOwners.lookUp(batch, name, connection, isRefused);
     }
 
     @Override

@@ -97,6 +97,11 @@ final class IngestNodeProbe {
         return isHung;
     }
 
+    /// Whether the node may soon count as hung.
+    boolean isLate() {
+        return silenceNanos >= INTERVAL.toNanos();
+    }
+
     Duration silence() {
         return Duration.ofNanos(silenceNanos);
     }

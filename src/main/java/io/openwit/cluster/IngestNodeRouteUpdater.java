@@ -22,6 +22,7 @@ import io.openwit.cluster.control.RoutingPlanner;
 import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.gateway.IngestNodeRoute;
 import io.openwit.gateway.IngestNodeRoutes;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -145,6 +146,11 @@ public final class IngestNodeRouteUpdater implements Stepper {
         return formerOwners.rerouted().ownSlots();
     }
 
+    /// As in [RoutingHistory].
+    BigInteger bypassedNodes() {
+        return formerOwners.unsettled().announced();
+    }
+
     /// How long none of the ingest nodes that take rows has answered.
     public Duration silence() {
         return silence;
@@ -169,11 +175,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
         nodes.keySet().retainAll(links.keySet());
         fitness = nodes;
         claimer.updateNodes(view, Maps.transformValues(links, Link::connection), node -> link(node).probe().isHung());
-        formerOwners.rerouted().follow(gossiped);
-        // Another gateway may have left a node that this one keeps.
-        formerOwners.updateNodes(RoutingPlanner.fitness(gossiped, RoutingPlanner.plan(gossiped), failing),
-                gossiped.members().stream().filter(formerOwners.rerouted()::isRecent).map(seen -> seen.member().node())
-                        .filter(links::containsKey).map(node -> link(node).connection()).toList());
+        updateLookups(gossiped, failing);
         RoutingPlanner.table(nodes).ifPresent(table -> publish(table, nodes));
         // Clients wait for these answers. The new table comes first, so that no further batch takes their place.
         lost.forEach(connection -> connection.abandon("the node does not answer"));
@@ -184,6 +186,17 @@ public final class IngestNodeRouteUpdater implements Stepper {
     @Override
     public void awaitWork(long maxNanos) {
         LockSupport.parkNanos(this, POLL_NANOS);
+    }
+
+    /// Goes by gossip alone, because another gateway may have left a node that this one keeps.
+    private void updateLookups(ClusterView gossiped, Set<NodeId> failing) {
+        Map<NodeId, Fitness> nodes = RoutingPlanner.fitness(gossiped, RoutingPlanner.plan(gossiped), failing);
+        Map<NodeId, Connection> recent = new TreeMap<>();
+        gossiped.members().stream().filter(formerOwners.rerouted()::isRecent).map(seen -> seen.member().node())
+                .filter(links::containsKey).forEach(node -> recent.put(node, link(node).connection()));
+        formerOwners.unsettled().follow(gossiped, nodes, node -> links.containsKey(node) && link(node).probe().isLate());
+        formerOwners.rerouted().follow(gossiped);
+        formerOwners.updateNodes(nodes, recent);
     }
 
     /// @return the connections to the nodes that have been found to hang
@@ -248,7 +261,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
             }
             Connection connection = connector.open(address.get(), member.node());
             IngestNodeProbe probe = new IngestNodeProbe(connection);
-            IngestNodeLink node = new IngestNodeLink(connection, probe, formerOwners, claimer);
+            IngestNodeLink node = new IngestNodeLink(member.node(), connection, probe, formerOwners, claimer);
             IngestNodeRoute route = new IngestNodeRoute(member.node().value(), node, node::isFailing);
             links.put(member.node(), new Link(address.get(), connection, probe, route, seen.alive()));
         }

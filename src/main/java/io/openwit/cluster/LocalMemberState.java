@@ -4,8 +4,11 @@ import io.openwit.base.model.IngestRoutingExclusions;
 import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingHistory;
 import io.openwit.base.telemetry.Alarms;
+import java.math.BigInteger;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -25,6 +28,8 @@ public final class LocalMemberState {
     private volatile Supplier<Set<String>> alarms = Set::of;
     private volatile Supplier<Set<NodeId>> failing = Set::of;
     private volatile LongSupplier reroutedTenants = () -> 0;
+    private volatile Supplier<BigInteger> bypassedNodes = () -> BigInteger.ZERO;
+    private volatile Optional<IngestNodeHistory> history = Optional.empty();
     private volatile boolean isCutOff;
     private volatile long epoch;
 
@@ -65,6 +70,11 @@ public final class LocalMemberState {
     public void announceRoutes(IngestNodeRouteUpdater routes) {
         failing = routes::failing;
         reroutedTenants = routes::reroutedTenants;
+        bypassedNodes = routes::bypassedNodes;
+    }
+
+    public void announceHistory(IngestNodeHistory ofIngestNode) {
+        history = Optional.of(ofIngestNode);
     }
 
     /// See [CutOffGatewayWatch].
@@ -129,7 +139,10 @@ public final class LocalMemberState {
 
     Member.Health health() {
         List<String> names = alarms.get().stream().map(name -> name.split(":", 2)[0]).distinct().toList();
-        return new Member.Health(names, failing.get(), drain.drains() && drain.isEmpty(), reroutedTenants.getAsLong());
+        BigInteger bypassed = bypassedNodes.get();
+        return new Member.Health(names, failing.get(), drain.drains() && drain.isEmpty(), reroutedTenants.getAsLong(),
+                history.map(own -> own.describe(state(), bypassed))
+                        .or(() -> Optional.of(new RoutingHistory(bypassed, false, 0))));
     }
 
     IngestRoutingExclusions plan() {

@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import com.google.common.collect.Maps;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
@@ -23,12 +24,14 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /// Recognises the retries of rows whose resource has moved to another ingest node.
 ///
-/// While a tenant is [RecentlyReroutedTenants], the gateway asks all other ingest nodes which rows of a batch they
-/// have, and sends their answers with the batch. A node that does not answer costs duplicates, never rows.
+/// While a tenant is [RecentlyReroutedTenants], the gateway asks other ingest nodes which rows of a batch they have,
+/// and sends their answers with the batch. [UnsettledNodes] says which nodes can have any. A node that does not answer
+/// costs duplicates, never rows.
 /// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
 ///
 /// The thread `routing` calls [#updateNodes]. The other methods are thread-safe.
@@ -39,8 +42,9 @@ final class ReroutedDuplicateLookup {
     private final Clocks clocks;
     private final Metrics metrics;
     private final RecentlyReroutedTenants rerouted;
+    private final UnsettledNodes unsettled;
     private Map<NodeId, Fitness> seen = Map.of();
-    private volatile List<Connection> owners = List.of();
+    private volatile Map<NodeId, Connection> owners = Map.of();
 
     /// The last duplicate lookup at each node whose answer took longer than [#PATIENCE]. The node is not asked again
     /// before that lookup has ended, so that a node with a blocked disk does not hold up every batch of the other
@@ -53,6 +57,11 @@ final class ReroutedDuplicateLookup {
         this.clocks = clocks;
         this.metrics = metrics;
         rerouted = new RecentlyReroutedTenants(clocks);
+        unsettled = new UnsettledNodes(clocks);
+    }
+
+    UnsettledNodes unsettled() {
+        return unsettled;
     }
 
     RecentlyReroutedTenants rerouted() {
@@ -65,9 +74,9 @@ final class ReroutedDuplicateLookup {
     /// have seen the next change already.
     ///
     /// @param connections to the nodes that are [recent][RecentlyReroutedTenants#isRecent]
-    void updateNodes(Map<NodeId, Fitness> nodes, List<Connection> connections) {
+    void updateNodes(Map<NodeId, Fitness> nodes, Map<NodeId, Connection> connections) {
         owners = connections;
-        overdue.keySet().retainAll(connections);
+        overdue.keySet().retainAll(connections.values());
         if (!nodes.equals(seen)) {
             seen = Map.copyOf(nodes);
             rerouted.beginForAll();
@@ -75,34 +84,45 @@ final class ReroutedDuplicateLookup {
     }
 
     /// Sends a batch with the rows that the other nodes have. An exclusive batch has none, see [#lookUp].
-    Outcome send(Batch batch, Connection to, BatchConsumer node) {
+    Outcome send(Batch batch, NodeId to, BatchConsumer node) {
+        unsettled.onBatch();
         TenantId tenant = batch.header().tenant();
         boolean asks = rerouted.contains(tenant) && !batch.header().isExclusive();
         Outcome outcome = node.consume(asks ? withAnswers(batch, to) : batch);
         boolean hasNoRoom = outcome instanceof Throttled refusal && refusal.reason() != Throttled.Reason.PARTLY_KNOWN;
         if (hasNoRoom || outcome instanceof Outcome.Unavailable) {
             // The batch may go to a stand-in next, while a retry of its rows comes here again.
+            unsettled.bypass(to);
             rerouted.beginFor(tenant);
         }
         return outcome;
     }
 
     /// As [ClusterIngestNode#lookUp]. The batch's own node gets more time, because it refuses a batch with duplicates.
-    RowMask lookUp(BatchHeader header, Connection own, boolean isRefused) {
+    RowMask lookUp(Batch batch, NodeId to, Connection own, boolean isRefused) {
+        BatchHeader header = batch.header();
         if (!isRefused && !rerouted.contains(header.tenant())) {
             return RowMask.NONE;
         }
+        List<Connection> others = othersFor(batch, to);
+        if (!isRefused && others.isEmpty()) {
+            return RowMask.NONE;
+        }
         Future<Optional<RowMask>> ofOwn = own.recognise(header.copy());
-        return lookUpAtOthers(header, own)
+        return lookUpAt(others, header)
                 .union(DuplicateLookup.await(ofOwn, IngestNodeProbe.MAX_PATIENCE.toNanos()).orElse(RowMask.NONE));
     }
 
-    private Batch withAnswers(Batch batch, Connection to) {
-        return new Batch(batch.header(), batch.rows(), lookUpAtOthers(batch.header(), to));
+    private Batch withAnswers(Batch batch, NodeId to) {
+        return new Batch(batch.header(), batch.rows(), lookUpAt(othersFor(batch, to), batch.header()));
     }
 
-    private RowMask lookUpAtOthers(BatchHeader lent, Connection to) {
-        List<Connection> others = owners.stream().filter(owner -> !owner.equals(to)).toList();
+    private List<Connection> othersFor(Batch batch, NodeId to) {
+        Predicate<NodeId> mayHaveRows = unsettled.possibleHolders(batch, to);
+        return List.copyOf(Maps.filterKeys(owners, node -> !node.equals(to) && mayHaveRows.test(node)).values());
+    }
+
+    private RowMask lookUpAt(List<Connection> others, BatchHeader lent) {
         if (others.isEmpty()) {
             return RowMask.NONE;
         }
@@ -173,7 +193,7 @@ final class ReroutedDuplicateLookup {
 
         /// Whether gossip has seen the member so recently that its rows may still be retried.
         boolean isRecent(SeenMember seen) {
-            return seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < RETRY_WINDOW.toNanos();
+            return UnsettledNodes.wasSeenWithin(seen, RETRY_WINDOW, clocks);
         }
 
         void follow(ClusterView view) {

@@ -58,14 +58,14 @@ final class BatchSplitter {
         header = whole.header();
         boolean isFromKafka = !header.sources().isEmpty();
         maxRows = isFromKafka ? Math.max(batchSize, Math.ceilDiv(header.rows(), MAX_KAFKA_SLICES)) : batchSize;
-        stored = isFromKafka || route.failing().getAsBoolean() ? RowMask.NONE : lookUp(route.node(), header);
+        stored = isFromKafka || route.failing().getAsBoolean() ? RowMask.NONE : lookUp(route.node());
     }
 
-    private static RowMask lookUp(BatchConsumer node, BatchHeader header) {
+    private RowMask lookUp(BatchConsumer node) {
         if (node instanceof DuplicateLookup lookup) {
             return DuplicateLookup.await(lookup.recognise(header.copy()), LOOKUP_LIMIT.toNanos()).orElse(RowMask.NONE);
         }
-        return node instanceof ClusterIngestNode member ? member.lookUp(header, true) : RowMask.NONE;
+        return node instanceof ClusterIngestNode member ? member.lookUp(whole, true) : RowMask.NONE;
     }
 
     /// The next slices in the order of their rows. They end when they take as much memory as the whole batch.
@@ -86,7 +86,7 @@ final class BatchSplitter {
                 BatchHeader next = nextHeader();
                 copy.reset();
                 copy.add(opened, row - next.rows(), row);
-                slices.add(new Batch(next, copy.seal(sealer)));
+                slices.add(new Batch(next, copy.seal(sealer)).routedBy(whole.routingHashes()));
                 bytesLeft -= slices.getLast().rows().array().length;
             } while (row < header.rows() && bytesLeft > 0 && slices.size() < MAX_SLICES_IN_FLIGHT && !isAtLastCut());
         }

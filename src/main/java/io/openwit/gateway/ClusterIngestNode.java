@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.Batch;
 import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.KafkaRecordHolders;
@@ -21,7 +22,7 @@ public interface ClusterIngestNode extends BatchConsumer {
     ///
     /// @param isRefused whether this node has refused the batch for its duplicates. Otherwise nodes are asked only
     ///     while resources may have moved
-    RowMask lookUp(BatchHeader header, boolean isRefused);
+    RowMask lookUp(Batch batch, boolean isRefused);
 
     /// Notes that this gateway takes over a Kafka partition whose commit lists these nodes.
     ///

@@ -83,7 +83,7 @@ public record IngestNodeRoutes(
         }
         List<IngestNodeRoute> standIns = preferring(left, node -> !full.contains(node.name()));
         RoutingTable others = new RoutingTable(standIns.stream().map(IngestNodeRoute::name).toList());
-        return Optional.of(standIns.get(others.route(tenant, 31L * own.name().hashCode() + salt)));
+        return Optional.of(standIns.get(others.route(tenant, RoutingTable.standInHash(own.name(), salt))));
     }
 
     /// The nodes that are preferred, or all of them if none is.

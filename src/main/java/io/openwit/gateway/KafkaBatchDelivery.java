@@ -164,17 +164,17 @@ final class KafkaBatchDelivery {
     }
 
     private State lookUp() throws MalformedBatchException {
-        return inDoubt.isEmpty() && hasIdentity() ? removeUnclaimed(node().lookUp(batch.header(), false)) : new Send(0);
+        return inDoubt.isEmpty() && hasIdentity() ? removeUnclaimed(node().lookUp(batch, false)) : new Send(0);
     }
 
     private State findRepeats(FindRepeats state) throws MalformedBatchException {
         if (inDoubt.isEmpty()) {
-            return removeUnclaimed(node().lookUp(batch.header(), true));
+            return removeUnclaimed(node().lookUp(batch, true));
         }
         if (tryClaim(state.sinceNanos).orElse(null) instanceof RowMask known) {
             return remove(known, new Send(0));
         }
-        return hasIdentity() ? keepRepeats(node().lookUp(batch.header(), true)) : retry(state);
+        return hasIdentity() ? keepRepeats(node().lookUp(batch, true)) : retry(state);
     }
 
     /// Spans and points are also duplicates by their content.
@@ -260,7 +260,7 @@ final class KafkaBatchDelivery {
         }
         if (!known.isEmpty()) {
             requests.forEach(PendingRequest::noteMayBeStored);
-            batch = without(batch, known);
+            batch = without(batch, known).routedBy(batch.routingHashes());
             repeats = RowMask.NONE;
         }
         return next;

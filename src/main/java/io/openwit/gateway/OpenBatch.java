@@ -11,16 +11,22 @@ import io.openwit.base.telemetry.Telemetry.Timing;
 import io.openwit.wire.columnar.OpenBatchColumns;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /// A batch that is being filled: its columns, and the requests that own the rows. Owned by one worker.
 final class OpenBatch {
+    /// A batch with more resources does not know their hashes, so its duplicate lookups go to all nodes.
+    private static final int MAX_ROUTING_HASHES = 1_024;
+
     private final Key key;
     private final OpenBatchColumns columns;
     private final long firstNanos;
     private final Timing timing;
     private final List<Part> parts = new ArrayList<>();
+    private final Set<Long> routingHashes = new HashSet<>();
     private List<RequestTrace> traces = List.of();
     private long bytes;
     private int expectedRequests;
@@ -100,6 +106,16 @@ final class OpenBatch {
             traces = traces.isEmpty() ? new ArrayList<>() : traces;
             traces.add(trace);
         }
+    }
+
+    void addRoutingHash(long hash) {
+        if (routingHashes.size() <= MAX_ROUTING_HASHES) {
+            routingHashes.add(hash);
+        }
+    }
+
+    Set<Long> routingHashes() {
+        return routingHashes.size() <= MAX_ROUTING_HASHES ? routingHashes : Set.of();
     }
 
     /// The traces of the requests that are sampled.

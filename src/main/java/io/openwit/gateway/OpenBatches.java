@@ -255,7 +255,7 @@ final class OpenBatches {
                     .with(StageSpanAttribute.SIGNAL, batch.key().signal().label())
                     .with(StageSpanAttribute.ROWS, batch.columns().rows())
                     .with(StageSpanAttribute.REQUESTS, batch.parts().size());
-            sealed = batch.columns().seal(sealer, batch.sources(origin));
+            sealed = batch.columns().seal(sealer, batch.sources(origin)).routedBy(batch.routingHashes());
         } catch (RuntimeException | Error e) {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {
                 LOG.log(Level.SEVERE, "batch not encoded: key=" + batch.key() + " requests=" + batch.parts().size(), e);

@@ -114,7 +114,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
             part = beginPart(open.join(key(route), length, apart), 0);
             current[route] = part;
         }
-        return part.batch.columns();
+        return columnsOf(part, resourceHash);
     }
 
     @Override
@@ -149,6 +149,13 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         before.batch.markFull();
         OpenPart part = beginPart(open.apart(key(route)), before.piece + 1);
         current[route] = part;
+        return columnsOf(part, resourceHash);
+    }
+
+    private OpenBatchColumns columnsOf(OpenPart part, long resourceHash) {
+        if (routes.haveStandIns()) {
+            part.batch.addRoutingHash(resourceHash);
+        }
         return part.batch.columns();
     }
 

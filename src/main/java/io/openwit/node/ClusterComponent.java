@@ -18,6 +18,7 @@ import io.openwit.base.process.Wiring;
 import io.openwit.cluster.CutOffGatewayWatch;
 import io.openwit.cluster.DrainState;
 import io.openwit.cluster.DuplicateNodeCheck;
+import io.openwit.cluster.IngestNodeHistory;
 import io.openwit.cluster.IngestNodeRouteUpdater;
 import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
@@ -74,6 +75,9 @@ final class ClusterComponent {
                 new LocalMemberDescription(wiring.config(), state, wiring.ports()::addresses, wiring.clocks());
         gossip = GossipComponent.start(wiring, own);
         view = gossip.isPresent() ? gossip.get()::view : own::alone;
+        if (gossip.isPresent() && wiring.role().hasIngest()) {
+            state.announceHistory(new IngestNodeHistory(wiring.get(NodeSettings.NODE_ID_KEY), view, wiring.clocks()));
+        }
     }
 
     DrainState drain() {

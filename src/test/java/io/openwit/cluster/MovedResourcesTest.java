@@ -159,7 +159,8 @@ class MovedResourcesTest {
         settle(ingest("n1"), ingest("n2"));
         send("n1", SPANS);
         Member other = new Member(new NodeId("g2"), 1, Set.of(MemberRole.GATEWAY), Map.of(), MemberState.READY, 100, 0,
-                IngestRoutingExclusions.NONE, 1, "1", new Member.Health(List.of(), Set.of(), false, -1));
+                IngestRoutingExclusions.NONE, 1, "1",
+                new Member.Health(List.of(), Set.of(), false, -1, Optional.empty()));
 
         see(ingest("n1"), ingest("n2"), new SeenMember(other, true, 0));
 

@@ -47,7 +47,7 @@ public final class ScriptedClusterNode implements ClusterIngestNode {
     }
 
     @Override
-    public RowMask lookUp(BatchHeader header, boolean isRefused) {
+    public RowMask lookUp(Batch batch, boolean isRefused) {
         calls.add("lookUp");
         return Objects.requireNonNullElse(lookups.poll(), RowMask.NONE);
     }

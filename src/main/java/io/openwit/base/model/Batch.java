@@ -1,6 +1,7 @@
 package io.openwit.base.model;
 
 import java.nio.ByteBuffer;
+import java.util.Set;
 
 /// Rows of one tenant, signal and route, sealed once by the gateway.
 ///
@@ -11,10 +12,19 @@ import java.nio.ByteBuffer;
 ///     other threads and the header may share it
 /// @param storedElsewhere the rows that another ingest node has recognised ([DuplicateLookup]). The node that takes the
 ///     batch counts them as duplicates
-public record Batch(BatchHeader header, ByteBuffer rows, RowMask storedElsewhere) {
+/// @param routingHashes by which the gateway has routed the rows; empty if they are not known. They are never sent
+public record Batch(BatchHeader header, ByteBuffer rows, RowMask storedElsewhere, Set<Long> routingHashes) {
+    public Batch(BatchHeader header, ByteBuffer rows, RowMask storedElsewhere) {
+        this(header, rows, storedElsewhere, Set.of());
+    }
+
     /// A batch of which no other ingest node is known to have a row.
     public Batch(BatchHeader header, ByteBuffer rows) {
         this(header, rows, RowMask.NONE);
+    }
+
+    public Batch routedBy(Set<Long> hashes) {
+        return new Batch(header, rows, storedElsewhere, hashes);
     }
 
     /// Size of the header and the rows together.

@@ -2,6 +2,7 @@ package io.openwit.base.model;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /// One start of a node, as the other nodes of the cluster know it.
@@ -34,8 +35,10 @@ public record Member(
     /// @param failing the ingest nodes that do not answer the node's gateway
     /// @param isDrained whether a drain has emptied the node, also while it stops
     /// @param reroutedTenants a bit for each group of tenants whose rows the node's gateway may have rerouted lately
-    public record Health(List<String> alarms, Set<NodeId> failing, boolean isDrained, long reroutedTenants) {
-        public static final Health FINE = new Health(List.of(), Set.of(), false, 0);
+    /// @param history empty from releases up to 0.8.0
+    public record Health(List<String> alarms, Set<NodeId> failing, boolean isDrained, long reroutedTenants,
+            Optional<RoutingHistory> history) {
+        public static final Health FINE = new Health(List.of(), Set.of(), false, 0, Optional.empty());
     }
 
     /// A member that is [Health#FINE].

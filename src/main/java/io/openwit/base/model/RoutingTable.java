@@ -1,6 +1,8 @@
 package io.openwit.base.model;
 
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /// Chooses the ingest node for the rows of a resource, or the storage endpoint for the batches of a tenant. Immutable.
 ///
@@ -49,8 +51,26 @@ public record RoutingTable(List<String> nodes, List<Integer> weights) {
         if (nodes.size() == 1) {
             return 0;
         }
-        long key = mix(resourceHash ^ mix(tenant.value().hashCode()));
+        long key = key(tenant, resourceHash);
         return weights.isEmpty() ? highestScore(key) : leastCost(key);
+    }
+
+    /// The nodes that a resource can have if any nodes are left out of the table, except those that `stays` accepts:
+    /// the first of these in the resource's order, and all before it. Only for equal weights.
+    public List<String> possibleNodes(TenantId tenant, long resourceHash, Predicate<String> stays) {
+        long key = key(tenant, resourceHash);
+        long least = IntStream.range(0, nodes.size()).filter(i -> stays.test(nodes.get(i)))
+                .mapToLong(i -> score(key, i)).max().orElse(Long.MIN_VALUE);
+        return IntStream.range(0, nodes.size()).filter(i -> score(key, i) >= least).mapToObj(nodes::get).toList();
+    }
+
+    /// Takes the place of a resource's hash when a stand-in for a node is chosen.
+    public static long standInHash(String node, int salt) {
+        return 31L * node.hashCode() + salt;
+    }
+
+    private static long key(TenantId tenant, long resourceHash) {
+        return mix(resourceHash ^ mix(tenant.value().hashCode()));
     }
 
     private int highestScore(long key) {

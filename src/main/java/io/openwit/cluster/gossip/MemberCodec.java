@@ -9,6 +9,8 @@ import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingHistory;
+import java.math.BigInteger;
 import java.net.ProtocolException;
 import java.nio.BufferOverflowException;
 import java.nio.BufferUnderflowException;
@@ -77,6 +79,9 @@ final class MemberCodec {
     /// In hexadecimal digits.
     private static final byte REROUTED = 17;
 
+    /// One byte for whether the node is settled, two for the number of ingest nodes, and the bits of the bypassed ones.
+    private static final byte HISTORY = 18;
+
     private static final int MAX_HEALTH_BYTES = 512;
 
     private MemberCodec() {}
@@ -103,8 +108,19 @@ final class MemberCodec {
             throw new IllegalArgumentException(
                     "a node's description has at most " + MAX_BYTES + " bytes: " + member, e);
         }
+        member.health().history().ifPresent(history -> put(out, history));
         put(out.limit(Math.min(MAX_BYTES, out.position() + MAX_HEALTH_BYTES)), member.health());
         return Arrays.copyOf(out.array(), out.position());
+    }
+
+    /// Without room, the member counts as one of an earlier release, which is safe.
+    private static void put(ByteBuffer out, RoutingHistory history) {
+        byte[] bits = history.bypassed().toByteArray();
+        int length = 1 + Short.BYTES + bits.length;
+        if (out.remaining() >= 1 + Short.BYTES + length) {
+            out.put(HISTORY).putShort((short) length);
+            out.put((byte) (history.isSettled() ? 1 : 0)).putShort((short) history.ingestNodes()).put(bits);
+        }
     }
 
     private static void put(ByteBuffer out, Member.Health health) {
@@ -172,6 +188,7 @@ final class MemberCodec {
         private final List<String> alarms = new ArrayList<>();
         private final Set<NodeId> failing = new HashSet<>();
         private long reroutedTenants;
+        private Optional<RoutingHistory> history = Optional.empty();
         private boolean isDrained;
         private long term;
         private long revision;
@@ -193,7 +210,7 @@ final class MemberCodec {
                     new IngestRoutingExclusions(term, revision, draining, overloaded, orders);
             return new Member(
                     new NodeId(node), epoch, roles, ports, state, capacity, waiting, exclusions, version, program,
-                    new Member.Health(List.copyOf(alarms), Set.copyOf(failing), isDrained, reroutedTenants));
+                    new Member.Health(List.copyOf(alarms), Set.copyOf(failing), isDrained, reroutedTenants, history));
         }
 
         private void field(byte tag, byte[] value) {
@@ -224,6 +241,13 @@ final class MemberCodec {
                 case REROUTED -> reroutedTenants = Long.parseUnsignedLong(new String(value, UTF_8), 16);
                 case ALARM -> alarms.add(new String(value, UTF_8));
                 case FAILING -> failing.add(new NodeId(new String(value, UTF_8)));
+                case HISTORY -> {
+                    ByteBuffer in = ByteBuffer.wrap(value);
+                    boolean isSettled = in.get() != 0;
+                    int nodes = in.getShort();
+                    BigInteger bypassed = new BigInteger(1, value, in.position(), in.remaining());
+                    history = Optional.of(new RoutingHistory(bypassed, isSettled, nodes));
+                }
                 case DRAINED -> isDrained = true;
                 default -> {
                     // A field of a later version.

@@ -10,6 +10,8 @@ import io.openwit.base.model.Member;
 import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingHistory;
+import java.math.BigInteger;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -18,6 +20,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -58,7 +61,8 @@ class MemberCodecTest {
 
     @Test
     void healthArrivesAsItWasSent() throws ProtocolException {
-        Member.Health health = new Member.Health(List.of("wal-stalled"), Set.of(new NodeId("n2")), true, 1L << 63 | 2);
+        Member.Health health = new Member.Health(List.of("wal-stalled"), Set.of(new NodeId("n2")), true, 1L << 63 | 2,
+                Optional.of(new RoutingHistory(BigInteger.ONE.setBit(1_015), true, 30)));
         Member member = new Member(
                 MEMBER.node(), 7, MEMBER.roles(), MEMBER.ports(), MEMBER.state(), 90, 0, MEMBER.plan(), 1, "1", health);
 

@@ -7,6 +7,7 @@ import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.ProcessRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.cluster.DrainState;
+import io.openwit.cluster.IngestNodeHistory;
 import io.openwit.cluster.LocalMemberDescription;
 import io.openwit.cluster.LocalMemberState;
 import io.openwit.cluster.control.RoutingPlanner;
@@ -119,6 +120,7 @@ final class Machine {
         member = new LocalMemberDescription(config, state, () -> ports, process);
         state.setEpoch(starts);
         ingest.ifPresent(running -> {
+            state.announceHistory(new IngestNodeHistory(name, () -> around.gossip().view(name, gossipLag), process));
             state.countUse(running.node()::usedShare);
             drain.onChange(running.node()::drain);
             drain.waitFor(running::isEmpty);

@@ -1,0 +1,48 @@
+package io.openwit.cluster;
+
+import static io.openwit.cluster.ReroutedDuplicateLookup.RecentlyReroutedTenants.RETRY_WINDOW;
+
+import io.openwit.base.model.Clocks;
+import io.openwit.base.model.ClusterView;
+import io.openwit.base.model.MemberState;
+import io.openwit.base.model.NodeId;
+import io.openwit.base.model.RoutingHistory;
+import io.openwit.cluster.control.RoutingPlanner;
+import java.math.BigInteger;
+import java.util.function.Supplier;
+
+/// Remembers when a gateway has last [bypassed][UnsettledNodes] the ingest node of this process, for the gateways that
+/// start later. Thread-safe.
+public final class IngestNodeHistory {
+    private final NodeId self;
+    private final Supplier<ClusterView> cluster;
+    private final Clocks clocks;
+
+    /// By the monotonic clock, and guarded by `this`.
+    private long bypassedNanos;
+    private long checkedNanos;
+
+    public IngestNodeHistory(NodeId self, Supplier<ClusterView> cluster, Clocks clocks) {
+        this.self = self;
+        this.cluster = cluster;
+        this.clocks = clocks;
+        bypassedNanos = clocks.monotonicNanos();
+        checkedNanos = bypassedNanos;
+    }
+
+    /// Call this about once a second. After a long pause, the node may have missed an announcement.
+    ///
+    /// @param bypassed by the gateway of this process
+    synchronized RoutingHistory describe(MemberState state, BigInteger bypassed) {
+        long now = clocks.monotonicNanos();
+        ClusterView view = cluster.get();
+        if (state != MemberState.READY || now - checkedNanos >= UnsettledNodes.ANNOUNCED.toNanos()
+                || UnsettledNodes.bypassedIn(view, clocks).test(self)) {
+            bypassedNanos = now;
+        }
+        checkedNanos = now;
+        long nodes = view.members().stream().filter(seen -> UnsettledNodes.wasSeenWithin(seen, RETRY_WINDOW, clocks))
+                .filter(seen -> seen.member().ports().containsKey(RoutingPlanner.PORT_NAME)).count();
+        return new RoutingHistory(bypassed, now - bypassedNanos >= RETRY_WINDOW.toNanos(), (int) nodes);
+    }
+}
