@@ -33,7 +33,7 @@ public final class IngestNodeHistory {
     /// Call this about once a second. After a long pause, the node may have missed an announcement.
     ///
     /// @param bypassed by the gateway of this process
-    synchronized RoutingHistory describe(MemberState state, BigInteger bypassed) {
+    public synchronized RoutingHistory describe(MemberState state, BigInteger bypassed) {
         long now = clocks.monotonicNanos();
         ClusterView view = cluster.get();
         if (state != MemberState.READY || now - checkedNanos >= UnsettledNodes.ANNOUNCED.toNanos()

@@ -147,7 +147,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
     }
 
     /// As in [RoutingHistory].
-    BigInteger bypassedNodes() {
+    public BigInteger bypassedNodes() {
         return formerOwners.unsettled().announced();
     }
 

@@ -17,6 +17,9 @@ import java.util.concurrent.Future;
 /// | many that send independently | grow until one closes in each [#longestWait] |
 ///
 /// The wait counts from the end of the batch before, so the first request after a pause never waits.
+///
+/// With [many][IngestNodeRoutes#areMany] ingest nodes, each gets few rows in that time. A batch then waits up to
+/// [#WAIT_PER_NODE] for each node, but only until the gateway has as many unanswered requests as it had lately.
 final class BatchLinger {
     /// A batch with this many rows waits for no further request.
     static final int WORTH_SEALING_ROWS = 1000;
@@ -26,6 +29,15 @@ final class BatchLinger {
 
     /// The longest wait is this fraction of the batch timeout.
     private static final int TIMEOUT_SHARE = 20;
+
+    /// In this time, a gateway with 100,000 rows a second gets 600. So it sends fewer than 200 small batches a second.
+    private static final Duration WAIT_PER_NODE = Duration.ofMillis(6);
+
+    /// Keeps the answer within 200 ms, however many nodes there are.
+    private static final Duration MAX_WAIT = Duration.ofMillis(180);
+
+    /// The last expected request may reach another worker, which does not wake this one.
+    private static final Duration RECHECK = Duration.ofMillis(5);
 
     private final long longestWaitNanos;
 
@@ -53,9 +65,17 @@ final class BatchLinger {
         }
     }
 
-    /// The moment from which the batch waits for no further request, by the monotonic clock.
-    long endNanos(OpenBatch batch) {
-        return batch.columns().rows() >= WORTH_SEALING_ROWS ? batch.firstNanos() : batch.expectsUntilNanos();
+    /// The moment from which the batch may wait for no further request, by the monotonic clock.
+    ///
+    /// @param nodes how many take new rows
+    long endNanos(OpenBatch batch, int nodes, long now) {
+        if (batch.columns().rows() >= WORTH_SEALING_ROWS) {
+            return batch.firstNanos();
+        }
+        long end = batch.firstNanos() + Math.min(nodes * WAIT_PER_NODE.toNanos(), MAX_WAIT.toNanos());
+        return now - end < 0 && batch.parts().getLast().request().expectsOthers()
+                ? Math.min(end, now + RECHECK.toNanos())
+                : batch.expectsUntilNanos();
     }
 
     /// Notes that the batch, which has rows, is sealed.

@@ -29,6 +29,7 @@ import io.openwit.gateway.limits.MemoryPermits;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.gateway.limits.Quotas;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.gateway.limits.UnansweredRequests;
 import io.openwit.gateway.rules.RowRuleSupplier;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +78,7 @@ public final class Gateway implements AutoCloseable {
 
     private final AtomicLong requests = new AtomicLong();
     private final ExpectedRetries expectedRetries;
+    private final UnansweredRequests unanswered;
     private final PoisonRequestTracker poisonRequests;
     private final List<GatewayWorker> workers = new ArrayList<>();
     private volatile boolean closed;
@@ -108,6 +110,7 @@ public final class Gateway implements AutoCloseable {
         metrics = telemetry.metrics();
         incarnation = environment.random().nextLong();
         expectedRetries = new ExpectedRetries(clocks, metrics);
+        unanswered = new UnansweredRequests(clocks);
         poisonRequests = new PoisonRequestTracker(policy.rejects());
         access = new AccessControl(policy.tokens(), keys, telemetry);
         rules = new GatewayRules(config, policy.rules(), clocks, nodes.clockSuspect(), telemetry);
@@ -270,7 +273,12 @@ public final class Gateway implements AutoCloseable {
         }
         PendingRequest pending =
                 new PendingRequest(again ? request.alone() : request, run, namer, again || run != null, onDecoded);
-        if (!pickWorker(request).offer(pending)) {
+        boolean hasManyNodes = shared.routes().get().areMany();
+        if (hasManyNodes) {
+            pending.countIn(unanswered.of(request.caller().tenant(), request.signal(), request.source()));
+        }
+        if (!pickWorker(request, hasManyNodes).offer(pending)) {
+            pending.uncount();
             return refused(request, "overload", shared.permits().throttled("the workers' queues are full"));
         }
         CompletableFuture<Outcome> answer = isRecord
@@ -290,10 +298,12 @@ public final class Gateway implements AutoCloseable {
     /// Chooses the same worker for the small requests of a tenant and signal, so that they share batches. For large
     /// requests, and if that worker has a backlog, chooses the first of the workers that have the least to do. So a
     /// light load fills the pools of only a few workers.
-    private GatewayWorker pickWorker(ExportRequest request) {
+    ///
+    /// @param hasManyNodes whether even a large request gives each node only a small piece
+    private GatewayWorker pickWorker(ExportRequest request, boolean hasManyNodes) {
         int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
         GatewayWorker usual = workers.get(Math.floorMod(stream, workers.size()));
-        if (request.body().length() < LARGE_BYTES && usual.waitingBytes() < BACKLOG_BYTES) {
+        if ((hasManyNodes || request.body().length() < LARGE_BYTES) && usual.waitingBytes() < BACKLOG_BYTES) {
             return usual;
         }
         GatewayWorker freest = workers.getFirst();

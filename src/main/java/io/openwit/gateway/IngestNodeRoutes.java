@@ -21,6 +21,9 @@ import java.util.function.Predicate;
 /// @param full the names of the nodes that are in the table although they are full, because too few others are free
 public record IngestNodeRoutes(
         RoutingTable table, List<IngestNodeRoute> nodes, boolean haveStandIns, boolean byResource, Set<String> full) {
+    /// Up to this many nodes, the pieces of requests are large enough without further measures.
+    private static final int FEW_NODES = 3;
+
     public IngestNodeRoutes {
         full = Set.copyOf(full);
         nodes = List.copyOf(nodes);
@@ -50,6 +53,11 @@ public record IngestNodeRoutes(
             routes.add(new IngestNodeRoute(table.nodes().get(i), nodes.get(i)));
         }
         return new IngestNodeRoutes(table, routes, false);
+    }
+
+    /// Whether there are so many nodes that a batch needs the pieces of several requests.
+    boolean areMany() {
+        return nodes.size() > FEW_NODES;
     }
 
     /// Chooses the node to which a batch is sent next: its own one, or a stand-in if that has been tried, fails or

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -48,6 +49,7 @@ final class OpenBatches {
     private final long batchBytes;
     private final Duration batchTimeout;
     private final IngestNodeDelivery delivery;
+    private final Supplier<IngestNodeRoutes> routes;
     private final Clocks clocks;
     private final BatchOriginGenerator origins;
     private final Telemetry telemetry;
@@ -76,6 +78,7 @@ final class OpenBatches {
         batchBytes = config.keys().get(GatewaySettings.BATCH_BYTES);
         batchTimeout = Duration.ofMillis(config.keys().get(GatewaySettings.BATCH_TIMEOUT_MS));
         this.delivery = delivery;
+        routes = shared.routes();
         origins = shared.origins();
         pool = new ColumnsPool(limits.workers());
         linger = new BatchLinger(batchTimeout);
@@ -112,8 +115,13 @@ final class OpenBatches {
     }
 
     /// The rows of the request are estimated from its size, so that few batches have to be split.
+    ///
+    /// Among many nodes, a small batch expects only its share of the request. If it gets all, it exceeds `batch_bytes`
+    /// by a quarter at most.
     private boolean hasRoom(OpenBatch batch, int requestBytes) {
-        long bytes = batch.bytes() + requestBytes;
+        IngestNodeRoutes all = routes.get();
+        boolean getsShare = all.areMany() && batch.bytes() <= batchBytes / 4;
+        long bytes = batch.bytes() + (getsShare ? requestBytes / all.nodes().size() : requestBytes);
         return bytes <= batchBytes && batch.columns().rows() * bytes / Math.max(1, batch.bytes()) <= maxBatchRows;
     }
 
@@ -206,12 +214,14 @@ final class OpenBatches {
     /// Closes the batches that are due, and calculates when the next ones will be.
     private boolean closeDue(long now, Predicate<TenantId> idle, boolean all) {
         long timeout = batchTimeout.toNanos();
+        int nodes = routes.get().nodes().size();
         List<OpenBatch> due = new ArrayList<>();
         long nextTimeout = now + timeout;
         long nextDue = now + timeout;
         for (OpenBatch batch : open.values()) {
             long timesOut = batch.firstNanos() + timeout;
-            long dueAt = idle.test(batch.key().tenant()) ? Math.min(timesOut, linger.endNanos(batch)) : timesOut;
+            long dueAt =
+                    idle.test(batch.key().tenant()) ? Math.min(timesOut, linger.endNanos(batch, nodes, now)) : timesOut;
             if (now - dueAt >= 0 || all) {
                 due.add(batch);
             } else {

@@ -7,6 +7,7 @@ import io.openwit.base.model.Outcome.Rejected;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.gateway.limits.UnansweredRequests;
 import io.openwit.wire.otlp.answer.FirstRejectedRows;
 import java.time.Duration;
 import java.util.Objects;
@@ -49,6 +50,9 @@ final class PendingRequest {
     private @Nullable RecordRun orderedRun;
     private boolean isContinued;
 
+    /// Set before a worker gets the request, if there are many ingest nodes. A [#part] has that of its run.
+    private UnansweredRequests.@Nullable Count unanswered;
+
     private volatile FirstRejectedRows firstRejections = FirstRejectedRows.NONE;
 
     /// @param run null unless the body has the values of a run
@@ -78,7 +82,26 @@ final class PendingRequest {
         part.assignment = of.assignment();
         part.orderedRun = of.needsOrder() ? of : null;
         part.isContinued = of.needsOrder() && of.next(to) < of.size();
+        part.unanswered = unanswered;
         return part;
+    }
+
+    /// Counts the request until its answer.
+    void countIn(UnansweredRequests.Count count) {
+        unanswered = count;
+        count.onArrival();
+    }
+
+    void uncount() {
+        if (unanswered != null && !isFromKafka()) {
+            unanswered.onAnswer();
+        }
+    }
+
+    /// Whether further requests of this tenant, signal and source may come before this one is answered. The next batch
+    /// of an ordered run waits for this one, so nothing may delay it.
+    boolean expectsOthers() {
+        return unanswered != null && orderedRun == null && unanswered.expectsMore();
     }
 
     @Nullable
@@ -188,6 +211,7 @@ final class PendingRequest {
         }
         beforeAnswer.accept(result);
         namer.answered(result);
+        uncount();
         answer.complete(result);
     }
 

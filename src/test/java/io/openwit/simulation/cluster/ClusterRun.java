@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +55,16 @@ final class ClusterRun {
 
     /// @param directory for a few small files
     static Result of(long seed, Path directory) throws IOException {
-        return new ClusterRun(seed, Files.createTempDirectory(directory, "run")).run();
+        ClusterRun run = new ClusterRun(seed, Files.createTempDirectory(directory, "run"));
+        return run.run(run::play);
+    }
+
+    /// Three gateways start beside thirty ingest nodes that have run for long, and faults follow at once.
+    ///
+    /// @param asksAll whether the ingest nodes have just started, so that each batch asks all of them
+    static Result ofThirtyNodes(long seed, boolean asksAll, Path directory) throws IOException {
+        ClusterRun run = new ClusterRun(seed, Files.createTempDirectory(directory, "run"));
+        return run.run(() -> run.playThirtyNodes(asksAll));
     }
 
     /// Runs seeds until one has a violation of a kind.
@@ -82,29 +92,49 @@ final class ClusterRun {
         faults = new Faults(around);
     }
 
-    private Result run() {
+    private Result run(Runnable events) {
         try {
-            for (ProcessRole role : CLUSTERS.get(Math.floorMod(seed, CLUSTERS.size()))) {
-                var _ = new Machine(new NodeId("n" + (around.machines().size() + 1)), role, around);
-            }
-            pass(Duration.ofSeconds(5), TICK);
-            if (seed % 4 == 0) {
-                fillOneNode();
-            } else {
-                if (seed % 2 == 1) {
-                    violations.addAll(new KafkaWaits(around, topic, time -> pass(time, TICK)).check());
-                }
-                if (seed % CLUSTERS.size() == 1) {
-                    checkWaits();
-                }
-                causeFaults();
-            }
+            events.run();
             finish();
         } finally {
             around.machines().values().forEach(machine -> machine.crash(false));
             timeline.pass(Duration.ZERO);
         }
         return new Result(violations, around.history().counts, around.history().written);
+    }
+
+    private void play() {
+        start(CLUSTERS.get(Math.floorMod(seed, CLUSTERS.size())));
+        pass(Duration.ofSeconds(5), TICK);
+        if (seed % 4 == 0) {
+            fillOneNode();
+        } else {
+            if (seed % 2 == 1) {
+                violations.addAll(new KafkaWaits(around, topic, time -> pass(time, TICK)).check());
+            }
+            if (seed % CLUSTERS.size() == 1) {
+                checkWaits();
+            }
+            causeFaults();
+        }
+    }
+
+    private void playThirtyNodes(boolean asksAll) {
+        start(Collections.nCopies(30, ProcessRole.INGEST));
+        if (!asksAll) {
+            pass(CALM, Duration.ofSeconds(10));
+        }
+        pass(Duration.ofSeconds(8), IDLE_TICK);
+        start(Collections.nCopies(3, ProcessRole.GATEWAY));
+        pass(Duration.ofSeconds(1), TICK);
+        send(Duration.ofSeconds(14), true);
+        pass(Faults.LONGEST, TICK);
+    }
+
+    private void start(List<ProcessRole> roles) {
+        for (ProcessRole role : roles) {
+            var _ = new Machine(new NodeId("n" + (around.machines().size() + 1)), role, around);
+        }
     }
 
     /// One of the three ingest nodes runs out of room, and nothing else happens to the cluster.
