@@ -580,8 +580,9 @@ metastore:
   retention:
     # days for which Postgres keeps each batch after its arrival; if nodes share a Postgres, the smallest value applies
     days: 30
-    # bytes of the table of batches in Postgres; beyond it the oldest days are dropped early; by default a twentieth of
-    # the volume
+    # bytes of the table of batches in Postgres; beyond it the oldest days are dropped early; if nodes share a Postgres,
+    # the smallest value applies; by default a twentieth of the node's volume, but an external Postgres then always
+    # keeps today and yesterday
     max_bytes: ""
 
 memory:

@@ -43,7 +43,9 @@ public final class PostgresComponent {
         boolean isExternal = wiring.config().beforeIsolation().get(PostgresSettings.POSTGRES).isPresent();
         embedded = isExternal ? null : new EmbeddedPostgresStarter(wiring);
         database = embedded == null ? external(wiring) : embedded.database();
-        batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes);
+        // This node's volume says too little about an external Postgres to justify dropping recent batches.
+        boolean keepsRecentDays = isExternal && wiring.get(PostgresSettings.METADATA_MAX_BYTES).isEmpty();
+        batches = new BatchTables(database, wiring.get(PostgresSettings.METADATA_DAYS), maxBytes, keepsRecentDays);
         queries = new PostgresStartupQueries(database, wiring.telemetry().alarms());
         wiring.shutdownDeadline().watch(
                 "Postgres", () -> database.calls().isWaiting(), () -> database.calls().answers(),

@@ -79,7 +79,8 @@ public final class BatchLookupPages {
         BatchId id = BatchId.parse(request.id());
         return page(one.of(id)
                 .filter(batch -> request.caller().maySee(batch.tenant()))
-                .orElseThrow(() -> AdminRouteException.unknown("batch " + id + " is not known (yet)")));
+                .orElseThrow(() -> AdminRouteException.unknown(
+                        "batch " + id + " is not known (yet), or metastore.retention has dropped it")));
     }
 
     private Listing search(AdminRequest wanted) throws IOException {

@@ -39,8 +39,9 @@ public final class PostgresSettings {
                     + " value applies");
     public static final ConfigKey<Optional<Long>> METADATA_MAX_BYTES = SECTION.key(
             "metastore.retention.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
-            "bytes of the table of batches in Postgres; beyond it the oldest days are dropped early; by default a"
-                    + " twentieth of the volume");
+            "bytes of the table of batches in Postgres; beyond it the oldest days are dropped early; if nodes share a"
+                    + " Postgres, the smallest value applies; by default a twentieth of the node's volume, but an"
+                    + " external Postgres then always keeps today and yesterday");
 
     private PostgresSettings() {}
 }

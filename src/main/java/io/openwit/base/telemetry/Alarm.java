@@ -353,6 +353,11 @@ public enum Alarm {
             "An entry of `normalisation.parse` reads timestamps without a zone as UTC, but they differ from the"
                     + " observed times by a time zone offset. These rows probably get a wrong time.",
             "Give the entry that the alarm names a `zone`, which may be `UTC`."),
+    POSTGRES_DROPPED_EARLY("postgres-dropped-early", WARNING,
+            "This node's size limit has dropped the batches of today or yesterday from Postgres, for all nodes. No row"
+                    + " is lost, but lookups and the search for lost rows miss these batches. The alarm ends two days"
+                    + " after the last such drop, or at a restart.",
+            "Raise `metastore.retention.max_bytes` on all ingest nodes, and restart them."),
     POSTGRES_INCOMPLETE("postgres-incomplete", WARNING,
             "Postgres lacks batches that the WAL has already dropped, usually because Postgres was restored from an"
                     + " old copy. These batches cannot be looked up.",

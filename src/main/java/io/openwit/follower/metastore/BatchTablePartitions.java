@@ -21,7 +21,8 @@ import java.util.logging.Logger;
 ///
 /// @param kept how many days are kept, today included
 /// @param maxBytes the limit for all days together, indexes included
-record BatchTablePartitions(int kept, long maxBytes) {
+/// @param keepsRecentDays whether today and yesterday stay even beyond `maxBytes`
+record BatchTablePartitions(int kept, long maxBytes, boolean keepsRecentDays) {
     private static final Logger LOG = Logger.getLogger(BatchTablePartitions.class.getName());
 
     /// Tries for 200 ms to find a moment at which no transaction uses the table, and drops the partition then.
@@ -75,21 +76,31 @@ record BatchTablePartitions(int kept, long maxBytes) {
     /// Drops the oldest days until the rest is within `maxBytes`. While the table is in use, they stay until a later
     /// call.
     ///
-    /// Even today is dropped if it is too large by itself, because a full disk would stop Postgres altogether.
-    void dropExcess(Connection connection) throws SQLException {
+    /// Without `keepsRecentDays` even today is dropped, because a full disk would stop Postgres altogether. Yesterday
+    /// counts as recent, because after midnight its batches are only minutes old.
+    ///
+    /// @return whether a recent day was dropped
+    boolean dropExcess(Connection connection) throws SQLException {
+        // The clock of Postgres decides, so that one node with a wrong clock cannot drop the batches of all.
+        LocalDate yesterday = SqlWithParameters.of(connection, "select (now() at time zone 'UTC')::date - 1")
+                .value(LocalDate.class).orElseThrow();
+        boolean hasDroppedRecent = false;
         TreeMap<LocalDate, Long> sizes = sizes(connection);
         long bytes = sizes.values().stream().mapToLong(Long::longValue).sum();
         while (bytes > maxBytes) {
             Map.Entry<LocalDate, Long> oldest = sizes.pollFirstEntry();
-            if (!drop(connection, oldest.getKey())) {
-                return;
+            boolean isRecent = !oldest.getKey().isBefore(yesterday);
+            if ((isRecent && keepsRecentDays) || !drop(connection, oldest.getKey())) {
+                break;
             }
+            hasDroppedRecent |= isRecent;
             LOG.log(
                     Level.WARNING,
                     "batches deleted early from Postgres: day={0} bytes={1} reason=metastore.retention.max_bytes",
                     new Object[] {oldest.getKey(), oldest.getValue()});
             bytes -= oldest.getValue();
         }
+        return hasDroppedRecent;
     }
 
     private static TreeMap<LocalDate, Long> sizes(Connection connection) throws SQLException {

@@ -50,8 +50,13 @@ public final class BatchTables implements MetastoreTables {
     /// @param keptDays how many days of arrival are kept, today included; at least 1
     /// @param maxBytes the limit for the table of batches and its indexes; beyond it the oldest days are deleted early
     public BatchTables(MetadataDatabase database, int keptDays, long maxBytes) {
+        this(database, keptDays, maxBytes, false);
+    }
+
+    /// @param keepsRecentDays whether today and yesterday stay even beyond `maxBytes`
+    public BatchTables(MetadataDatabase database, int keptDays, long maxBytes, boolean keepsRecentDays) {
         this.database = database;
-        partitions = new BatchTablePartitions(keptDays, maxBytes);
+        partitions = new BatchTablePartitions(keptDays, maxBytes, keepsRecentDays);
         outputs = new OutputBatchRangeTable(keptDays);
     }
 
@@ -254,7 +259,7 @@ public final class BatchTables implements MetastoreTables {
     }
 
     @Override
-    public void forgetExcess() throws IOException {
-        database.change(partitions::dropExcess);
+    public boolean forgetExcess() throws IOException {
+        return database.changeAndAsk(partitions::dropExcess);
     }
 }

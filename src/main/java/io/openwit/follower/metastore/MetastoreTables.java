@@ -71,5 +71,7 @@ public interface MetastoreTables {
     void forgetOld(long nowNanos) throws IOException;
 
     /// Deletes the oldest batches if the table is larger than its limit.
-    void forgetExcess() throws IOException;
+    ///
+    /// @return whether the batches of today or yesterday were deleted
+    boolean forgetExcess() throws IOException;
 }

@@ -71,6 +71,9 @@ public final class MetastoreWriter implements Stepper {
     /// transaction of the next sample.
     private static final Duration GATHER = Duration.ofMillis(500);
 
+    /// `postgres-dropped-early` stands for this long after a drop, so that a daily drop does not make it flap.
+    private static final Duration DROPPED_EARLY_ALARM = Duration.ofDays(2);
+
     private final MetastoreTables tables;
     private final FollowerCursor follower;
     private volatile List<ReportedFollowerPosition> watched;
@@ -115,6 +118,7 @@ public final class MetastoreWriter implements Stepper {
     private long nextCheckNanos;
     private long nextCommitNanos;
     private long nextCareNanos;
+    private long droppedEarlyNanos;
     private boolean positionToCommit;
 
     /// Whether the batches being read are ones that Postgres had before it was restored from an old snapshot.
@@ -449,7 +453,14 @@ public final class MetastoreWriter implements Stepper {
                 tables.makeDays(follower.nowNanos());
                 tables.forgetOld(follower.nowNanos());
             }
-            tables.forgetExcess();
+            if (tables.forgetExcess()) {
+                droppedEarlyNanos = now;
+                telemetry.alarms().raise(Alarm.POSTGRES_DROPPED_EARLY, "metastore.retention.max_bytes of this node has"
+                        + " dropped the batches of today or yesterday, of all nodes, from Postgres at "
+                        + tables.shown());
+            } else if (now - droppedEarlyNanos >= DROPPED_EARLY_ALARM.toNanos()) {
+                telemetry.alarms().clear(Alarm.POSTGRES_DROPPED_EARLY);
+            }
         }
     }
 

@@ -55,6 +55,22 @@ public class BatchTablePartitionsTest {
         }
     }
 
+    @Test
+    void theDefaultLimitOfAnExternalPostgresDropsOnlyOlderDays() throws Exception {
+        try (MetadataDatabase database = postgres.open(1)) {
+            BatchTables tables = new BatchTables(database, 30, 0, true);
+            tables.prepare();
+            MetastoreTables.Known known = tables.recordStart(new NodeStartRecord(NODE, 1, 1, true, 0), List.of(), 0);
+            Instant now = Instant.now();
+            tables.write(known, 0, List.of(row(NODE, 1, now.minus(Duration.ofDays(2))),
+                    row(NODE, 2, now.minus(Duration.ofHours(23))), row(NODE, 3, now)), List.of());
+
+            assertThat(tables.forgetExcess()).isFalse();
+
+            assertThat(postgres.value("select count(*) from openwit_batches")).isEqualTo("2");
+        }
+    }
+
     private String days() throws SQLException {
         return postgres.value("select string_agg(day::text, ' ' order by day) from openwit_days()");
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.FingerprintKey;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.postgres.EmbeddedPostgresServer;
 import io.openwit.base.postgres.EmbeddedPostgresServerTest;
@@ -29,10 +30,12 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -60,6 +63,7 @@ class MetastoreWriterTest {
     private final AtomicLong stored = new AtomicLong();
     private List<DeadLetteredBatch> failed = List.of();
     private boolean answersAreLost;
+    private long maxBytes = Long.MAX_VALUE;
     private FollowedWal wal;
     private FollowerCursor follower;
     private MetadataDatabase database;
@@ -92,7 +96,7 @@ class MetastoreWriterTest {
     private void connect(String connectionString, boolean newLog) throws Exception {
         database = new MetadataDatabase(connectionString, 4);
         finder = new PostgresBatchLookup(database);
-        BatchTables tables = new BatchTables(database, 30, Long.MAX_VALUE);
+        BatchTables tables = new BatchTables(database, 30, maxBytes);
         metastore = new MetastoreWriter(
                 (MetastoreTables) Proxy.newProxyInstance(
                         MetastoreTables.class.getClassLoader(), new Class<?>[] {MetastoreTables.class},
@@ -480,6 +484,29 @@ class MetastoreWriterTest {
         try (Stream<Path> files = Files.list(dir.resolve("wal"))) {
             assertThat(files.map(file -> file.getFileName().toString())).noneMatch(name -> name.startsWith("damage"));
         }
+    }
+
+    @Test
+    void aLimitThatDropsTodayRaisesAnAlarmForTwoDays() throws Exception {
+        maxBytes = 1 << 20;
+        database.close();
+        connect(postgres.connectionString());
+        database.prepare();
+        BatchTables ofOther = new BatchTables(database, 30, Long.MAX_VALUE);
+        NodeId other = new NodeId("other");
+        Instant today = Collections.max(List.of(Instant.now(), NOON));
+        ofOther.write(ofOther.recordStart(new NodeStartRecord(other, 1, 1, true, 0), List.of(), 0), 0,
+                LongStream.range(1, 6_000).mapToObj(i -> BatchTablePartitionsTest.row(other, i, today)).toList(),
+                List.of());
+
+        for (int day = 0; day < 2; day++) {
+            metastore.step();
+            assertThat(telemetry.alarms().standing()).containsKey("postgres-dropped-early");
+            clocks.advanceMillis(86_400_000);
+        }
+
+        metastore.step();
+        assertThat(telemetry.alarms().standing()).doesNotContainKey("postgres-dropped-early");
     }
 
     private static void sql(String... statements) throws Exception {

@@ -179,5 +179,7 @@ public final class SimulatedPostgres implements MetastoreTables {
     public void forgetOld(long nowNanos) {}
 
     @Override
-    public void forgetExcess() {}
+    public boolean forgetExcess() {
+        return false;
+    }
 }
