@@ -437,8 +437,11 @@ handoff:
     # the Flight server that gets the batches, such as grpc://host:9401; a new server also gets the batches that still
     # wait; by default the storage inside this process; required for role ingest, unless handoff.enabled is false
     endpoint: ""
-    # several Flight servers instead of one, which share the tenants, such as [grpc://a:9401, name=grpc://b:9401]
+    # several Flight servers instead of one, which share the batches, such as [grpc://a:9401, name=grpc://b:9401]
     endpoints: []
+    # tenant: each tenant goes to one of handoff.flight.endpoints; node: all batches of this node go to one of them,
+    # chosen by the number at the end of node.id, and they must be storage nodes of one lake
+    spread: tenant
     # file with the token that the Flight servers ask for
     token_file: ""
     # whether the Flight servers use TLS, as with grpc+tls://host:9401; by default as tls.enabled

@@ -62,6 +62,7 @@ final class FlightSenderOptions {
                         .or(() -> known.flatMap(LocalNodeConfig.Storage::certificate)),
                         known.flatMap(LocalNodeConfig.Storage::authorities)),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                false);
     }
 }

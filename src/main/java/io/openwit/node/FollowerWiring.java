@@ -138,7 +138,7 @@ final class FollowerWiring {
             losses.watchStorage(
                     storage.get(), toPostgres, Optional.of(index).filter(_ -> !metadata.isNew()),
                     ResendConnectionOptions.of(wiring.config(), ownToken.filter(disk::exists)));
-            storage.get().senders().forEach(sender -> erasure.add(sender.config()));
+            storage.get().knownEndpoints().forEach(to -> erasure.add(storage.get().config(to)));
         }
         if (!outputs.started().isEmpty()) {
             losses.watchOutputs();

@@ -178,7 +178,7 @@ public final class RunningStorage implements AutoCloseable {
                 Handoff.MAX_WINDOW,
                 compression,
                 Optional.empty(),
-                Optional.of(new LocalStorageConnection(node::connectInside, isOwnOrigin)), Optional.empty());
+                Optional.of(new LocalStorageConnection(node::connectInside, isOwnOrigin)), Optional.empty(), false);
     }
 
     /// Those of the batches that storage reports as missing to a sender without a token.

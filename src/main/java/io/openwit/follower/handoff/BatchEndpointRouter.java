@@ -42,22 +42,29 @@ public final class BatchEndpointRouter {
     /// The lists by the position from which they count.
     private final TreeMap<Long, StorageEndpointList> eras;
 
-    /// Reads the stored lists, adds the configured one if it differs from the last, and makes the result durable.
+    /// Opens the lists of a node that uses all configured endpoints.
+    public static BatchEndpointRouter open(Disk disk, Path directory, Wal wal, List<NamedStorageEndpoint> now)
+            throws IOException {
+        return open(disk, directory, wal, now, now);
+    }
+
+    /// Reads the stored lists, adds the present one if it differs from the last, and makes the result durable.
     ///
     /// @param directory of the WAL
     /// @param wal the WAL, just opened, before any follower of the handoff is opened
-    /// @param now the configured endpoints, each name once
+    /// @param listed the configured endpoints, each name once
+    /// @param now those of them that get new batches; see [EndpointSpread]
     /// @throws IOException the disk failed, there are too many endpoints, or the file is damaged and there are several
     ///     endpoints; the message says what to do
-    public static BatchEndpointRouter open(Disk disk, Path directory, Wal wal, List<NamedStorageEndpoint> now)
-            throws IOException {
+    public static BatchEndpointRouter open(Disk disk, Path directory, Wal wal, List<NamedStorageEndpoint> listed,
+            List<NamedStorageEndpoint> now) throws IOException {
         Path path = directory.resolve(StorageEndpointListFile.NAME);
         String before = StorageEndpointListFile.read(disk, path);
         BatchEndpointRouter router = new BatchEndpointRouter(erasOf(path, before, wal, now));
         if (router.eras.isEmpty()) {
             router.eras.put(firstOfAll(wal), StorageEndpointList.of(now));
         }
-        router.change(now, wal.durable().bytes());
+        router.change(listed, now, wal.durable().bytes());
         router.forgetWhatIsDone(wal);
         if (router.endpoints().size() > MAX_ENDPOINTS) {
             throw new IOException("there are more than " + MAX_ENDPOINTS
@@ -141,9 +148,9 @@ public final class BatchEndpointRouter {
     }
 
     /// @param end of the WAL, where the next batch will be
-    private void change(List<NamedStorageEndpoint> now, long end) {
+    private void change(List<NamedStorageEndpoint> listed, List<NamedStorageEndpoint> now, long end) {
         Map<String, NamedStorageEndpoint> present = new LinkedHashMap<>();
-        now.forEach(endpoint -> present.put(endpoint.name(), endpoint));
+        listed.forEach(endpoint -> present.put(endpoint.name(), endpoint));
         // An endpoint that has moved gets older batches at the new address too.
         eras.replaceAll((position, era) -> StorageEndpointList.of(era.endpoints().stream()
                 .map(endpoint -> whereItIs(endpoint, present))
@@ -196,7 +203,7 @@ public final class BatchEndpointRouter {
         }
     }
 
-    /// The configured endpoints, and those that have left the list and still have undelivered batches.
+    /// The endpoints that get new batches, and those that still have undelivered batches.
     public List<NamedStorageEndpoint> endpoints() {
         Map<String, NamedStorageEndpoint> all = new LinkedHashMap<>();
         for (StorageEndpointList era : eras.descendingMap().values()) {
@@ -205,7 +212,7 @@ public final class BatchEndpointRouter {
         return List.copyOf(all.values());
     }
 
-    /// Whether the endpoint is configured at present.
+    /// Whether the endpoint gets new batches.
     public boolean isPresent(NamedStorageEndpoint endpoint) {
         return eras.lastEntry().getValue().endpoints().contains(endpoint);
     }

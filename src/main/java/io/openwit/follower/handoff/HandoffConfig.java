@@ -20,6 +20,7 @@ import java.util.Optional;
 /// @param tls for an endpoint with TLS; empty for the JVM's trust store and no client certificate
 /// @param inside the endpoint, if it is in this process; `tokenFile` and `tls` are not used then
 /// @param ofOutput the proxies that an output follows; empty for storage, which is reached directly
+/// @param needsLake whether a storage node without a lake must refuse the streams
 public record HandoffConfig(
         FlightEndpoint endpoint,
         Optional<Path> tokenFile,
@@ -31,7 +32,8 @@ public record HandoffConfig(
         Compression compression,
         Optional<ClientTls> tls,
         Optional<LocalStorageConnection> inside,
-        Optional<ProxyChooser> ofOutput) {
+        Optional<ProxyChooser> ofOutput,
+        boolean needsLake) {
     public static final int DEFAULT_STREAM_BATCHES = 256;
     public static final long DEFAULT_MAX_IN_FLIGHT_BYTES = 32L << 20;
     public static final Duration DEFAULT_ANSWER_TIMEOUT = Duration.ofSeconds(30);
@@ -58,14 +60,14 @@ public record HandoffConfig(
             Compression compression) {
         this(
                 endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, maxBatches,
-                compression, Optional.empty(), Optional.empty(), Optional.empty());
+                compression, Optional.empty(), Optional.empty(), Optional.empty(), false);
     }
 
     /// The same endpoint with the certificates and proxies of an output, which are opened after the configuration.
     public HandoffConfig forOutput(Optional<ClientTls> newTls) {
         return new HandoffConfig(
                 endpoint, tokenFile, acknowledge, streamBatches, maxInFlightBytes, answerTimeout, maxBatches,
-                compression, newTls, inside, Optional.of(ProxyChooser.OF_PROCESS));
+                compression, newTls, inside, Optional.of(ProxyChooser.OF_PROCESS), needsLake);
     }
 
     /// How the buffers of a batch are compressed: `handoff.flight.compression`.

@@ -38,8 +38,12 @@ public final class HandoffSettings {
                     + " handoff.enabled is false");
     public static final ConfigKey<List<String>> FLIGHT_ENDPOINTS = SECTION.key(
             "handoff.flight.endpoints", list(TEXT), List.of(),
-            "several Flight servers instead of one, which share the tenants, such as [grpc://a:9401,"
+            "several Flight servers instead of one, which share the batches, such as [grpc://a:9401,"
                     + " name=grpc://b:9401]");
+    public static final ConfigKey<EndpointSpread> FLIGHT_SPREAD = SECTION.key(
+            "handoff.flight.spread", choice(EndpointSpread.class), EndpointSpread.TENANT,
+            "tenant: each tenant goes to one of handoff.flight.endpoints; node: all batches of this node go to one of"
+                    + " them, chosen by the number at the end of node.id, and they must be storage nodes of one lake");
     public static final ConfigKey<Optional<Path>> FLIGHT_TOKEN_FILE = SECTION.key(
             "handoff.flight.token_file", optional(PATH), Optional.empty(),
             "file with the token that the Flight servers ask for");
@@ -71,7 +75,8 @@ public final class HandoffSettings {
 
     /// @param endpoints the number of all, which share the limits
     public static HandoffConfig toStorage(
-            Wiring wiring, NamedStorageEndpoint to, int endpoints, Optional<LocalStorageConnection> inside) {
+            Wiring wiring, NamedStorageEndpoint to, int endpoints, Optional<LocalStorageConnection> inside,
+            boolean needsLake) {
         return new HandoffConfig(
                 to.endpoint(),
                 wiring.get(FLIGHT_TOKEN_FILE),
@@ -83,6 +88,7 @@ public final class HandoffSettings {
                 wiring.get(FLIGHT_COMPRESSION),
                 wiring.tls().toStorage(),
                 inside,
-                Optional.empty());
+                Optional.empty(),
+                needsLake);
     }
 }

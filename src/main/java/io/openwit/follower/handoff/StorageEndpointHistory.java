@@ -193,6 +193,18 @@ public final class StorageEndpointHistory {
         return with(new Period(node.value(), epoch, epoch, list.getKey(), list.getValue()));
     }
 
+    /// Records the new address of an endpoint that had batches of this node, is still listed, and gets no new batches.
+    /// Call this before [#with], whose line covers the same batches and so decides where they belong.
+    public StorageEndpointHistory withMoved(NodeId node, long epoch, BatchEndpointRouter router,
+            List<NamedStorageEndpoint> listed) {
+        boolean hasMoved = listed.stream()
+                .filter(to -> !router.isPresent(to) && !to.name().equals(NamedStorageEndpoint.ONLY))
+                .anyMatch(to -> endpoints().stream().anyMatch(was -> was.name().equals(to.name()) && !was.equals(to)));
+        return hasMoved
+                ? with(new Period(node.value(), epoch, epoch, router.lists().lastKey(), StorageEndpointList.of(listed)))
+                : this;
+    }
+
     private StorageEndpointHistory with(Period next) {
         List<Period> all = new ArrayList<>(periods);
         all.add(!all.isEmpty() && all.getLast().isContinuedBy(next) ? all.removeLast().until(next.lastEpoch) : next);

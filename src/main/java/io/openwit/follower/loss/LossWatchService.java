@@ -8,6 +8,7 @@ import io.openwit.follower.FollowerService;
 import io.openwit.follower.archive.ArchiveReader;
 import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.copy.WalCopyRecovery;
+import io.openwit.follower.handoff.NamedStorageEndpoint;
 import io.openwit.follower.handoff.flight.MissingBatchLookup;
 import io.openwit.follower.metastore.ArchiveTables;
 import io.openwit.follower.metastore.DeadLetteredBatch;
@@ -59,12 +60,10 @@ public final class LossWatchService implements FollowerService {
             List<String> senderOptions)
             throws IOException {
         List<LossWatchStorageEndpoint> endpoints = new ArrayList<>();
-        for (StorageHandoffService.Sender sender : handoff.senders()) {
-            MissingBatchLookup lookup = new MissingBatchLookup(sender.config());
+        for (NamedStorageEndpoint to : handoff.knownEndpoints()) {
+            MissingBatchLookup lookup = new MissingBatchLookup(handoff.config(to));
             lookups.add(lookup);
-            endpoints.add(
-                    new LossWatchStorageEndpoint(sender.to(), sender.handoff().follower()::doneBytes,
-                            lookup::findMissing));
+            endpoints.add(new LossWatchStorageEndpoint(to, () -> handoff.acknowledgedBy(to), lookup::findMissing));
         }
         LocalArchiveDays archive = new LocalArchiveDays(
                 new ArchiveReader(disk, wiring.directory().resolve("archive")),

@@ -14,6 +14,7 @@ import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.deadletter.RedriveTarget;
 import io.openwit.follower.handoff.BatchEndpointRouter;
+import io.openwit.follower.handoff.EndpointSpread;
 import io.openwit.follower.handoff.FlightEndpoint;
 import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
@@ -39,9 +40,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 
 /// Sends batches to storage. Each endpoint has a follower of the WAL, a thread and a connection. All endpoints share
 /// the dead letters.
+///
+/// With [EndpointSpread#NODE], most listed endpoints get no batches and have no follower. They may hold earlier rows of
+/// this node, so fencing, erasures and the search for lost rows still cover them.
 public final class StorageHandoffService extends RecipientDeliveryService {
     private static final Logger LOG = Logger.getLogger(StorageHandoffService.class.getName());
 
@@ -52,6 +57,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     private final IngestNode node;
     private final Target target;
+    private final EndpointSpread spread;
     private final BatchEndpointRouter router;
     private final StorageEndpointHistory history;
     private final RecipientDeadLetters deadLetters;
@@ -67,8 +73,8 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     /// @param inside the only one of the endpoints, if it is in this process
     public record Target(List<NamedStorageEndpoint> endpoints, Optional<LocalStorageConnection> inside) {}
 
-    /// One endpoint with the way to it, and its handoff.
-    public record Sender(NamedStorageEndpoint to, HandoffConfig config, Handoff handoff) {}
+    /// One endpoint and its handoff.
+    public record Sender(NamedStorageEndpoint to, Handoff handoff) {}
 
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
@@ -95,8 +101,12 @@ public final class StorageHandoffService extends RecipientDeliveryService {
         Optional<StorageEndpointHistory> earlier = readHistory(disk, archive, directory);
         boolean wasOn = node.wal().followers().positions().keySet().stream().anyMatch(NamedStorageEndpoint::isFollower);
         firstForStorage = wasOn ? WalPosition.BEGINNING : node.wal().oldest();
-        router = BatchEndpointRouter.open(disk, directory, node.wal(), target.endpoints());
-        history = earlier.orElse(StorageEndpointHistory.NONE).with(node.node(), node.epoch(), router);
+        spread = wiring.get(HandoffSettings.FLIGHT_SPREAD);
+        List<NamedStorageEndpoint> listed = target.endpoints();
+        router = BatchEndpointRouter.open(disk, directory, node.wal(), listed, spread.choose(listed, node.node()));
+        history = earlier.orElse(StorageEndpointHistory.NONE)
+                .withMoved(node.node(), node.epoch(), router, listed)
+                .with(node.node(), node.epoch(), router);
         if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
             writeHistory(disk, archive);
         }
@@ -104,7 +114,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
                 deadLetter -> config(endpointOf(deadLetter)), wiring.get(HandoffSettings.FLIGHT_GIVE_UP_AFTER),
                 _ -> {}));
         for (NamedStorageEndpoint to : router.endpoints()) {
-            if (!router.isPresent(to)) {
+            if (!listed.contains(to)) {
                 if (wiring.config().isIsolated()) {
                     throw new IOException("--isolated cannot cut off " + to + ", a Flight server of an earlier"
                             + " configuration that still has undelivered batches: add it to handoff.flight.endpoints");
@@ -126,7 +136,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
                     wiring.randomOfOneThread(),
                     wiring.telemetry());
             deadLetters.takeFrom(handoff);
-            senders.add(new Sender(to, config(to), handoff));
+            senders.add(new Sender(to, handoff));
         }
     }
 
@@ -154,7 +164,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     public static List<OptionalLong> epochs(Wiring wiring, Target target, NodeId node) throws InterruptedException {
         List<FutureTask<OptionalLong>> asked = new ArrayList<>();
         for (NamedStorageEndpoint to : target.endpoints()) {
-            HandoffConfig config = config(wiring, target, to, 1);
+            HandoffConfig config = config(wiring, target, to, 1, false);
             FutureTask<OptionalLong> ask =
                     new FutureTask<>(() -> EpochAnnouncer.fetchHighestEpoch(config, node, EPOCH_TIMEOUT));
             wiring.virtualThreads().execute(ask);
@@ -171,15 +181,18 @@ public final class StorageHandoffService extends RecipientDeliveryService {
         return epochs;
     }
 
-    /// Divides the limits by the number of endpoints, so that memory does not grow with it.
-    private HandoffConfig config(NamedStorageEndpoint to) {
-        return config(wiring, target, to, router.endpoints().size());
+    /// The way to an endpoint. The senders share the limits, so that memory does not grow with their number.
+    public HandoffConfig config(NamedStorageEndpoint to) {
+        boolean needsLake =
+                spread == EndpointSpread.NODE && target.inside().isEmpty() && target.endpoints().contains(to);
+        return config(wiring, target, to, router.endpoints().size(), needsLake);
     }
 
-    private static HandoffConfig config(Wiring wiring, Target target, NamedStorageEndpoint to, int endpoints) {
+    private static HandoffConfig config(Wiring wiring, Target target, NamedStorageEndpoint to, int endpoints,
+            boolean needsLake) {
         // An endpoint of an earlier configuration may still have undelivered batches. It is not in this process.
         Optional<LocalStorageConnection> inside = target.inside().filter(_ -> target.endpoints().contains(to));
-        return HandoffSettings.toStorage(wiring, to, endpoints, inside);
+        return HandoffSettings.toStorage(wiring, to, endpoints, inside, needsLake);
     }
 
     /// The endpoint that has rejected the dead letter, also if it has moved, or the tenant's present endpoint if that
@@ -203,8 +216,8 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     @Override
     public void takeOver() {
-        senders.forEach(sender -> wiring.virtualThreads()
-                .execute(new EpochAnnouncer(sender.config, node.node(), node.epoch(), target.endpoints())));
+        knownEndpoints().forEach(to -> wiring.virtualThreads()
+                .execute(new EpochAnnouncer(config(to), node.node(), node.epoch(), target.endpoints())));
         allHandoffs().forEach(handoff -> threads.start(handoff.follower().name(), handoff));
     }
 
@@ -232,6 +245,18 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     }
 
     /// The configured endpoints, and those that still have undelivered batches.
+    public List<NamedStorageEndpoint> knownEndpoints() {
+        return Stream.concat(router.endpoints().stream(), target.endpoints().stream()).distinct().toList();
+    }
+
+    /// The WAL position, in bytes, before which the endpoint has answered all of its batches.
+    public long acknowledgedBy(NamedStorageEndpoint to) {
+        return senders.stream().filter(sender -> sender.to.equals(to)).findFirst()
+                .map(sender -> sender.handoff.follower().doneBytes())
+                .orElseGet(() -> node.wal().durable().bytes());
+    }
+
+    /// The endpoints that get new batches, and those that still have undelivered batches.
     public List<NamedStorageEndpoint> endpoints() {
         return router.endpoints();
     }
@@ -243,7 +268,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     /// The way to an endpoint of a lost start. As in the WAL, batches keep an endpoint that has left the configuration.
     public WalCopyReplayTarget replayTo(NamedStorageEndpoint earlier) {
-        NamedStorageEndpoint to = earlier.among(endpoints()).orElse(earlier);
+        NamedStorageEndpoint to = earlier.among(knownEndpoints()).orElse(earlier);
         return WalCopyReplayTarget.of(OutputRowSelection.ALL, () -> new FlightResender(config(to), wiring.clocks()),
                 deadLetters.letters());
     }

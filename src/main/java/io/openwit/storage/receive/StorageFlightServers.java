@@ -10,7 +10,6 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.net.GrpcServerLimits;
-import io.openwit.base.telemetry.Telemetry;
 import io.openwit.storage.config.StorageConfig;
 import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.StorageOnDisk;
@@ -53,11 +52,9 @@ public final class StorageFlightServers {
             StagingWriter stagingWriter,
             OtherStorageEndpointsFile otherEndpoints) {
         config = store.config;
-        Telemetry telemetry = store.telemetry;
         lookup = new FindMissingBatchesService(store.known, store.retention);
-        service = new StorageFlightService(config, tokens, check, stagingWriter, otherEndpoints, telemetry);
-        serviceInside =
-                new StorageFlightService(config, Optional.empty(), check, stagingWriter, otherEndpoints, telemetry);
+        service = new StorageFlightService(store, tokens, check, stagingWriter, otherEndpoints);
+        serviceInside = new StorageFlightService(store, Optional.empty(), check, stagingWriter, otherEndpoints);
     }
 
     /// Starts the server for other processes.

@@ -12,6 +12,8 @@ import io.openwit.base.model.GrpcMethod;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.base.tls.ServerTls;
 import io.openwit.storage.config.StorageConfig;
+import io.openwit.storage.files.StorageOnDisk;
+import io.openwit.storage.files.StoredBatchIndex;
 import io.openwit.wire.flight.FindMissingBatchesRpc;
 import io.openwit.wire.flight.FlightGet;
 import io.openwit.wire.flight.FlightPut;
@@ -45,11 +47,17 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
     private static final Status REVOKED =
             Status.UNAUTHENTICATED.withDescription("the token of this stream has expired or was removed");
 
+    /// With UNAVAILABLE, the sender keeps its batches in the WAL and shows these words in an alarm.
+    private static final Status NO_LAKE = Status.UNAVAILABLE.withDescription(
+            "handoff.flight.spread: node needs a lake, or rows could be stored twice; set lake.warehouse on the storage"
+                    + " nodes, or handoff.flight.spread: tenant on the ingest nodes");
+
     /// Messages that a stream may have received and not taken yet. A [ReadAheadCall] limits their bytes, or else the
     /// sender in this process.
     private static final int AHEAD = 64;
 
     private final StorageConfig config;
+    private final StoredBatchIndex batchIndex;
     private final Optional<Predicate<String>> tokens;
     private final IncomingBatchValidator check;
     private final StagingWriter stagingWriter;
@@ -63,18 +71,18 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
 
     /// @param tokens accepts the valid bearer tokens; if empty, no token is needed
     StorageFlightService(
-            StorageConfig config,
+            StorageOnDisk store,
             Optional<Predicate<String>> tokens,
             IncomingBatchValidator check,
             StagingWriter stagingWriter,
-            OtherStorageEndpointsFile shared,
-            Telemetry telemetry) {
-        this.config = config;
+            OtherStorageEndpointsFile shared) {
+        config = store.config;
+        batchIndex = store.known;
         this.tokens = tokens;
         this.check = check;
         this.stagingWriter = stagingWriter;
         this.shared = shared;
-        this.telemetry = telemetry;
+        telemetry = store.telemetry;
     }
 
     ServerServiceDefinition definition(Optional<ServerCallHandler<byte[], FlightGet.Piece>> staged,
@@ -167,6 +175,10 @@ final class StorageFlightService implements ServerCallHandler<StoragePutMessage,
             Metadata headers) {
         Optional<Sender> sender = sender(call, headers);
         if (sender.isEmpty()) {
+            return new ServerCall.Listener<>() {};
+        }
+        if (headers.containsKey(FlightPut.NEEDS_LAKE) && batchIndex.published().isEmpty()) {
+            call.close(NO_LAKE, new Metadata());
             return new ServerCall.Listener<>() {};
         }
         IncomingFlightStream stream =

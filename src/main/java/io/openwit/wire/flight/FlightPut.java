@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.MethodType;
@@ -32,6 +33,10 @@ public final class FlightPut {
     /// For a sender. Over the network, its messages are the pieces of [GrpcMessageCoalescer].
     public static final MethodDescriptor<InputStream, byte[]> JOINED =
             METHOD.toBuilder(ReusedBufferGrpcMessage.MARSHALLER, new PutResult()).build();
+
+    /// The header of a sender whose batches only a lake stores once. Storage without a lake refuses such a stream.
+    public static final Metadata.Key<String> NEEDS_LAKE =
+            Metadata.Key.of("openwit-needs-lake", Metadata.ASCII_STRING_MARSHALLER);
 
     private FlightPut() {}
 

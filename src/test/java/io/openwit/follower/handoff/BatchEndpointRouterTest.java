@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.openwit.base.model.BatchId;
+import io.openwit.base.model.NodeId;
 import io.openwit.base.model.TenantId;
 import io.openwit.wal.Frame;
 import java.io.IOException;
@@ -247,6 +248,45 @@ class BatchEndpointRouterTest {
         wal.restart();
 
         assertThat(wal.deliverAll(wal.destinations(A), A)).containsExactly(id);
+    }
+
+    @Test
+    void thirtyNumberedNodesGiveEachOfTwelveEndpointsTwoOrThreeSenders() {
+        List<NamedStorageEndpoint> listed =
+                IntStream.range(0, 12).mapToObj(i -> NamedStorageEndpoint.parse("grpc://store-" + i + ":1")).toList();
+
+        for (String name : List.of("n%d", "k8s-openwit-ingest-%d", "ingest%03d", "99999999999999999999%02d")) {
+            Map<NamedStorageEndpoint, Integer> senders = new HashMap<>();
+            for (int node = 1; node <= 30; node++) {
+                EndpointSpread.NODE.choose(listed, new NodeId(name.formatted(node)))
+                        .forEach(to -> senders.merge(to, 1, Integer::sum));
+            }
+            assertThat(senders.values()).as(name).hasSize(12).containsOnly(2, 3);
+        }
+        assertThat(EndpointSpread.NODE.choose(listed, new NodeId("without-a-number"))).hasSize(1);
+    }
+
+    @Test
+    void backlogAndHistoryFollowAMovedEndpointThatIsListedButGetsNoNewBatches() throws IOException {
+        TenantId tenant = TENANTS.getFirst();
+        StorageEndpointHistory history =
+                StorageEndpointHistory.NONE.with(FollowedWal.NODE, wal.epoch(), wal.destinations(List.of(A, B), A));
+        BatchId earlier = wal.append(TestBatches.logs(tenant, "a"));
+        wal.restart();
+        NamedStorageEndpoint moved = NamedStorageEndpoint.parse("a=grpc://10.9.9.9:9401");
+        List<NamedStorageEndpoint> listed = List.of(moved, B, C);
+
+        BatchEndpointRouter router = wal.destinations(listed, C);
+        history = history.withMoved(FollowedWal.NODE, wal.epoch(), router, listed)
+                .with(FollowedWal.NODE, wal.epoch(), router);
+        BatchId later = wal.append(TestBatches.logs(tenant, "b"));
+
+        assertThat(history.ownerOf(earlier, 0, tenant)).contains(moved);
+        for (TenantId each : TENANTS) {
+            assertThat(history.ownerOf(later, Long.MAX_VALUE, each)).contains(C);
+        }
+        assertThat(router.endpoints()).containsExactly(C, moved);
+        assertThat(wal.frames()).extracting(frame -> router.of(frame)).containsExactly(moved, C);
     }
 
     private void damage(String before, String after) throws IOException {

@@ -110,6 +110,10 @@ public final class FollowedWal implements AutoCloseable {
         return BatchEndpointRouter.open(new FileSystemDisk(), config.directory(), wal, List.of(endpoints));
     }
 
+    BatchEndpointRouter destinations(List<NamedStorageEndpoint> listed, NamedStorageEndpoint used) throws IOException {
+        return BatchEndpointRouter.open(new FileSystemDisk(), config.directory(), wal, listed, List.of(used));
+    }
+
     /// Lets the follower of an endpoint pass all batches, as if all had been answered.
     ///
     /// @return the batches that went to the endpoint

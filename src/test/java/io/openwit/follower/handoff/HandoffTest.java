@@ -389,7 +389,7 @@ class HandoffTest {
             start(new HandoffConfig(
                     FlightEndpoint.parse("grpc://store_1.invalid:9401"), Optional.empty(), acknowledge, 4, 1 << 20,
                     Duration.ofHours(1), Handoff.MAX_WINDOW, HandoffConfig.Compression.LZ4, Optional.empty(),
-                    Optional.empty(), Optional.of(proxy.in("HTTPS_PROXY"))));
+                    Optional.empty(), Optional.of(proxy.in("HTTPS_PROXY")), false));
 
             for (int i = 0; i < 6; i++) {
                 append(TestBatches.logs(ACME, "row " + i));

@@ -16,7 +16,6 @@ public final class SteppedFlight {
         IncomingBatchValidator check =
                 new IncomingBatchValidator(store.config.limits().batchBytes());
         OtherStorageEndpointsFile shared = new OtherStorageEndpointsFile(store);
-        return new StorageFlightService(store.config, Optional.empty(), check, process.stagingWriter, shared,
-                store.telemetry);
+        return new StorageFlightService(store, Optional.empty(), check, process.stagingWriter, shared);
     }
 }

@@ -97,7 +97,7 @@ final class FlightConnection implements AutoCloseable {
                 .build();
     }
 
-    /// The headers of a new stream: the token, read from its file each time.
+    /// The headers of a new stream. The token is read from its file each time.
     ///
     /// @throws IOException the token file cannot be read
     Metadata headers() throws IOException {
@@ -105,6 +105,9 @@ final class FlightConnection implements AutoCloseable {
         Optional<Path> tokenFile = config.tokenFile();
         if (tokenFile.isPresent() && config.inside().isEmpty()) {
             headers.put(AUTHORIZATION, "Bearer " + Files.readString(tokenFile.get(), UTF_8).strip());
+        }
+        if (config.needsLake()) {
+            headers.put(FlightPut.NEEDS_LAKE, "true");
         }
         return headers;
     }
