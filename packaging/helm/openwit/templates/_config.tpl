@@ -75,6 +75,11 @@ handoff:
       {{- $host := printf "%s-storage-%d.%s" (include "openwit.name" $) . (include "openwit.nodes" $) }}
       - {{ if . }}storage-{{ . }}{{ else }}handoff{{ end }}=grpc://{{ $host }}:9401
       {{- end }}
+    {{- /* With fewer ingest pods than storage pods, `node` would leave storage pods idle. */}}
+    {{- $stores := int .Values.roles.storage.replicas }}
+    {{- if and (gt $stores 1) (ge (int .Values.roles.ingest.replicas) $stores) }}
+    spread: node
+    {{- end }}
     {{- else }}
     endpoint: grpc://{{ include "openwit.name" . }}-storage-0.{{ include "openwit.nodes" . }}:9401
     {{- end }}

@@ -147,6 +147,14 @@ class ChartTest {
                 .containsExactlyInAnyOrder("openwit-ingest", "openwit-storage");
     }
 
+    @Test
+    void ingestPodsSpreadByNodeIfThatUsesAllStoragePodsOfALake() throws Exception {
+        assertThat(List.of(
+                Release.of(CLUSTER, LAKE), Release.of(CLUSTER, LAKE, "roles.storage.replicas=3"), Release.of(CLUSTER)))
+                .extracting(release -> release.configOf("ingest").at("/handoff/flight/spread").asText())
+                .containsExactly("node", "", "");
+    }
+
     private static List<String> withKeysOfBucket(Release release) {
         return release.all("StatefulSet").stream()
                 .filter(set -> set.findValuesAsText("path").contains("object-store.credentials"))
