@@ -194,7 +194,8 @@ public final class IngestNodeRouteUpdater implements Stepper {
         Map<NodeId, Connection> recent = new TreeMap<>();
         gossiped.members().stream().filter(formerOwners.rerouted()::isRecent).map(seen -> seen.member().node())
                 .filter(links::containsKey).forEach(node -> recent.put(node, link(node).connection()));
-        formerOwners.unsettled().follow(gossiped, nodes, node -> links.containsKey(node) && link(node).probe().isLate());
+        formerOwners.unsettled().follow(gossiped, nodes,
+                node -> links.containsKey(node) && link(node).probe().isLate());
         formerOwners.rerouted().follow(gossiped);
         formerOwners.updateNodes(nodes, recent);
     }

@@ -37,6 +37,9 @@ final class UnsettledNodes {
     /// A gateway announces a bypass for this long, so that gossip brings it to every member.
     static final Duration ANNOUNCED = Duration.ofSeconds(15);
 
+    /// After a longer time between two steps, the process has stood still, and its view is stale for [#ANNOUNCED].
+    private static final Duration MAX_STEP = Duration.ofSeconds(2);
+
     private final Clocks clocks;
 
     /// When this gateway has last bypassed each node, by the monotonic clock, for [#ANNOUNCED].
@@ -49,6 +52,8 @@ final class UnsettledNodes {
     private volatile boolean hasSent;
 
     private Set<NodeId> free = Set.of();
+    private long staleUntilNanos;
+    private volatile long followedNanos;
 
     /// Null while any node may have any row.
     private volatile @Nullable Nodes nodes;
@@ -59,6 +64,8 @@ final class UnsettledNodes {
 
     UnsettledNodes(Clocks clocks) {
         this.clocks = clocks;
+        followedNanos = clocks.monotonicNanos();
+        staleUntilNanos = followedNanos;
     }
 
     /// Tests whether a gateway announces that it bypasses a node. One of an earlier release may bypass any.
@@ -93,9 +100,15 @@ final class UnsettledNodes {
                 .filter(seen -> history(seen).filter(RoutingHistory::isSettled).isPresent())
                 .map(seen -> seen.member().node()).filter(free::contains).map(NodeId::value)
                 .collect(Collectors.toSet());
-        nodes = isCertain(view, fitness.size())
+        staleUntilNanos = hasStoodStill() ? now + ANNOUNCED.toNanos() : staleUntilNanos;
+        nodes = now - staleUntilNanos >= 0 && isCertain(view, fitness.size())
                 ? new Nodes(new RoutingTable(fitness.keySet().stream().map(NodeId::value).toList()), settled)
                 : null;
+        followedNanos = now;
+    }
+
+    private boolean hasStoodStill() {
+        return clocks.monotonicNanos() - followedNanos > MAX_STEP.toNanos();
     }
 
     /// A lost gateway may bypass nodes unheard, and the stand-ins of an unknown node cannot be calculated.
@@ -122,7 +135,7 @@ final class UnsettledNodes {
 
     /// @param to the node to which the batch goes
     Predicate<NodeId> possibleHolders(Batch batch, NodeId to) {
-        Nodes known = nodes;
+        Nodes known = hasStoodStill() ? null : nodes;
         if (known == null || batch.routingHashes().isEmpty()) {
             return _ -> true;
         }

@@ -60,7 +60,10 @@ class UnsettledNodesTest {
         holders();
         see("g2", true, CALM);
 
-        clocks.passSeconds(299);
+        for (int second = 0; second < 299; second++) {
+            clocks.passSeconds(1);
+            holders();
+        }
         assertThat(holders()).hasSameElementsAs(WITH_DETOURS);
         clocks.passSeconds(1);
         assertThat(holders()).containsExactly(OWNER);
@@ -91,11 +94,12 @@ class UnsettledNodesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"a gateway of 0.8.0", "a lost gateway", "an unknown ingest node"})
-    void allAreAskedBeside(String doubt) {
+    @ValueSource(strings = {"a gateway of 0.8.0", "a lost gateway", "a pause", "an unknown ingest node"})
+    void allAreAskedBecauseOf(String doubt) {
         switch (doubt) {
             case "a gateway of 0.8.0" -> see("g2", true, null);
             case "a lost gateway" -> see("g2", false, CALM);
+            case "a pause" -> clocks.passSeconds(3);
             default -> see(OWNER, true, new RoutingHistory(BigInteger.ZERO, true, 31));
         }
 

@@ -60,8 +60,9 @@ class ClusterGrowthTest {
     @Test
     @Tag(Effort.NIGHTLY)
     void table() {
-        System.out.println("| ingest nodes | clients | rows in a batch | median answer, ms | lookups for a batch after a"
-                + " gateway's start | after an ingest node's restart | in a rolling restart |");
+        System.out
+                .println("| ingest nodes | clients | rows in a batch | median answer, ms | lookups for a batch after a"
+                        + " gateway's start | after an ingest node's restart | in a rolling restart |");
         for (String nodes : System.getProperty("growth.nodes", "3,10,30").split(",", -1)) {
             Stream.of(Client.values()).forEach(client -> printRow(Integer.parseInt(nodes), client));
         }

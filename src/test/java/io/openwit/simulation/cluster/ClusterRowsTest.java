@@ -47,6 +47,21 @@ class ClusterRowsTest {
         }
     }
 
+    /// Within five minutes of a gateway's start, [Excuses] allows no copy that asking all nodes would have found.
+    @Test
+    @Tag(Effort.WIDE)
+    void thirtyNodesRecogniseEachRetryThatAskingAllOfThemWould() throws IOException {
+        int foundElsewhere = 0;
+
+        for (long seed = 1; seed <= Integer.getInteger("simulation.cluster.seeds", Effort.of(8, 60)); seed++) {
+            ClusterRun.Result result = ClusterRun.ofThirtyNodes(seed, directory);
+            assertThat(result.violations()).as("seed %d", seed).isEmpty();
+            foundElsewhere += result.counts().getOrDefault(Oracle.ONCE_ELSEWHERE, 0);
+        }
+
+        assertThat(foundElsewhere).isPositive();
+    }
+
     /// Without this, the runs could pass because nothing happens in them, or because every retry is excused.
     private static void assertChecksHadWork(Map<String, Integer> counts) {
         assertThat(counts).containsKeys(

@@ -60,11 +60,9 @@ final class ClusterRun {
     }
 
     /// Three gateways start beside thirty ingest nodes that have run for long, and faults follow at once.
-    ///
-    /// @param asksAll whether the ingest nodes have just started, so that each batch asks all of them
-    static Result ofThirtyNodes(long seed, boolean asksAll, Path directory) throws IOException {
+    static Result ofThirtyNodes(long seed, Path directory) throws IOException {
         ClusterRun run = new ClusterRun(seed, Files.createTempDirectory(directory, "run"));
-        return run.run(() -> run.playThirtyNodes(asksAll));
+        return run.run(run::playThirtyNodes);
     }
 
     /// Runs seeds until one has a violation of a kind.
@@ -119,11 +117,9 @@ final class ClusterRun {
         }
     }
 
-    private void playThirtyNodes(boolean asksAll) {
+    private void playThirtyNodes() {
         start(Collections.nCopies(30, ProcessRole.INGEST));
-        if (!asksAll) {
-            pass(CALM, Duration.ofSeconds(10));
-        }
+        pass(CALM, Duration.ofSeconds(10));
         pass(Duration.ofSeconds(8), IDLE_TICK);
         start(Collections.nCopies(3, ProcessRole.GATEWAY));
         pass(Duration.ofSeconds(1), TICK);

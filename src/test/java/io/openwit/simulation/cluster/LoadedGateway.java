@@ -141,16 +141,21 @@ final class LoadedGateway {
     void pass(Duration time) {
         for (long seconds = 0; seconds < time.toSeconds(); seconds += 2) {
             timeline.pass(Duration.ofSeconds(2));
-            running.forEach((name, history) -> announce(name, MemberRole.INGEST, Map.of("bulk", name + ":1"),
-                    history.describe(MemberState.READY, BigInteger.ZERO)));
-            announce(SELF, MemberRole.GATEWAY, Map.of(), new RoutingHistory(routes.bypassedNodes(), false, 0));
-            routes.step();
+            tick();
         }
     }
 
+    private void tick() {
+        running.forEach((name, history) -> announce(name, MemberRole.INGEST, Map.of("bulk", name + ":1"),
+                history.describe(MemberState.READY, BigInteger.ZERO)));
+        announce(SELF, MemberRole.GATEWAY, Map.of(), new RoutingHistory(routes.bypassedNodes(), false, 0));
+        routes.step();
+    }
+
     private void announce(NodeId name, MemberRole role, Map<String, String> ports, RoutingHistory history) {
-        gossip.announce(new Member(name, 1, Set.of(role), ports, MemberState.READY, 100, 0, IngestRoutingExclusions.NONE,
-                1, "test", new Member.Health(List.of(), Set.of(), false, 0, Optional.of(history))));
+        gossip.announce(
+                new Member(name, 1, Set.of(role), ports, MemberState.READY, 100, 0, IngestRoutingExclusions.NONE,
+                        1, "test", new Member.Health(List.of(), Set.of(), false, 0, Optional.of(history))));
     }
 
     /// Many clients send independently. The first two seconds do not count.
@@ -189,8 +194,8 @@ final class LoadedGateway {
         for (int millis = 0; millis < 1_000 * seconds; millis++) {
             timeline.pass(Duration.ofMillis(1));
             gateway.workers().getFirst().step();
-            if (millis % 1_000 == 0) {
-                running.values().forEach(history -> history.describe(MemberState.READY, BigInteger.ZERO));
+            if (millis % 1_000 == 999) {
+                tick();
             }
         }
     }
