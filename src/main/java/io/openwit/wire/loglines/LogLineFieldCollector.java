@@ -240,6 +240,15 @@ final class LogLineFieldCollector {
         return hasLevel() && (!TransportMarks.setsLevel(marks) || level.hasBoth());
     }
 
+    /// A wrong guess must not make a warning or an error a debug line, which rules often discard.
+    private boolean mayHaveOwnLevel() {
+        return hasLevelOfLogger() || level.loggerSeverity > LogSeverities.INFO;
+    }
+
+    boolean hasLevelInWords() {
+        return Slice.length(levelText()) > 0 && !Character.isDigit(texts.array()[Slice.at(levelText())]);
+    }
+
     /// The severity number; 0 if it is unknown.
     int severity() {
         return loggerSeverity >= 0 ? loggerSeverity : hasOnlyPriority() ? priority : level.severity();
@@ -304,7 +313,7 @@ final class LogLineFieldCollector {
     /// @param logger must keep its line until this one has been written
     boolean adopt(Field field, LogLineFieldCollector logger) throws MalformedRequestException {
         boolean wins = !closed.contains(field) && switch (field) {
-            case SEVERITY -> logger.severity() >= (hasLevelOfLogger() ? LogSeverities.INFO : 1)
+            case SEVERITY -> logger.severity() >= (mayHaveOwnLevel() ? LogSeverities.INFO : 1)
                     || (logger.hasLevel() && !hasLevel());
             case TIME -> logger.has(field) && acceptedTimes.test(logger.time)
                     && !(has(field) && acceptedTimes.test(time) && logger.isLocalBeside(time));

@@ -202,12 +202,16 @@ final class LoggerLineFinder {
     /// @param staysWhole whether the operator's rules need the inner line as it was sent; it gives only its level then
     /// @return whether the inner line has a message
     private boolean adopt(@Nullable JsonLogLineReader inner, boolean staysWhole) throws MalformedRequestException {
-        if (inner != null && staysWhole) {
+        // Applications have numbered levels of their own.
+        if (inner == null || !(inner.hasMessage() || inner.fields.hasLevelInWords())) {
+            return false;
+        }
+        if (staysWhole) {
             fields.adopt(Field.SEVERITY, inner.fields);
-        } else if (inner != null && inner.hasMessageOrLevel()) {
+        } else {
             line.adopt(inner);
         }
-        return inner != null && inner.hasMessage();
+        return inner.hasMessage();
     }
 
     /// Moves to the value of a member, and returns the verdict on its key; null if the rules hide the value.
