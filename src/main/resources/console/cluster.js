@@ -5,7 +5,7 @@ import {Diagram} from './diagram.js';
 import {h, patch, show} from './dom.js';
 import * as format from './format.js';
 import {badge, failure, meter, panel, prose, table, verdictLine} from './parts.js';
-import {byUrgency, hasRole, isCurrent, rateOf, staleness, topology, waitingRows} from './topology.js';
+import {alarmsOf, byUrgency, hasRole, isCurrent, rateOf, staleness, topology, waitingRows} from './topology.js';
 
 const REFRESH_MILLIS = 2000;
 const TIMEOUT_MILLIS = 5000;
@@ -56,7 +56,7 @@ function nodeTable({nodes, leader}, order) {
     badge(node.member.state, STATE_LEVELS[node.member.state] ?? 'warn'),
     order && !isCurrent(node) && h('small', staleness(node)),
   ];
-  const alarms = ({member}) => member.alive && member.alarms.map(alarm => [badge(alarm, 'bad'), ' ']);
+  const alarms = node => alarmsOf(node).map(alarm => [badge(alarm, 'bad'), ' ']);
   const ofIngest = cell => node => hasRole(node, 'ingest') && cell(node);
   const action = node => {
     const verb = node.member.state.startsWith('drain') ? 'Undrain' : 'Drain';

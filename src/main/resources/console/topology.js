@@ -22,6 +22,9 @@ export const isCurrent = ({flow, stale}) => flow !== null && !stale;
 export const staleness = ({flow, age_seconds: age}) =>
   flow ? `last figures ${format.duration(Math.ceil(age))} ago` : 'figures unknown';
 
+/** All other nodes have `node-lost`, and the lost one shows its state. */
+export const alarmsOf = ({member}) => member.alarms.filter(alarm => member.alive && alarm !== 'node-lost');
+
 export const rateOf = (node, role) => total([node], RATES[role]);
 
 export const byUrgency = nodes =>
@@ -105,7 +108,7 @@ function nodeCards(nodes, role) {
     title: node.member.node,
     href: node.console,
     isDown: !node.member.alive && node.level !== 'ok',
-    note: isCurrent(node) ? node.member.alarms.filter(alarm => alarm !== 'node-lost').join(', ') : staleness(node),
+    note: isCurrent(node) ? alarmsOf(node).join(', ') : staleness(node),
   }));
   const title = `${rest.length}${shown > 0 ? ' more' : ''} nodes`;
   return rest.length > 0 ? [...cards, {...groupCard(rest, role), id: role, title}] : cards;

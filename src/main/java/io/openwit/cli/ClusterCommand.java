@@ -3,6 +3,7 @@ package io.openwit.cli;
 import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.console.flow.UnitFormat;
 import io.openwit.admin.console.health.ClusterHealthPage;
+import io.openwit.admin.console.health.KafkaLag;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalEscaper;
@@ -59,7 +60,7 @@ final class ClusterCommand extends AdminClientCommand {
     private void print(ClusterHealthPage.Page health) {
         printLine("\n" + TerminalEscaper.line("[" + health.verdict().level() + "] " + health.verdict().sentence()));
         health.problems().stream().skip(1).forEach(each -> printLine("Also, " + TerminalEscaper.line(each.text())));
-        if (health.kafka() instanceof ClusterHealthPage.Kafka(Long lag)) {
+        if (health.kafka() instanceof KafkaLag(Long lag)) {
             printLine("Kafka's lag is " + (lag == null ? "not known" : UnitFormat.about(lag, "record")) + ".");
         }
     }

@@ -82,7 +82,7 @@ public final class DeadLetterGroups {
                 + list().groups.stream().filter(group -> group.topic != null).limit(MAX_GROUPS_IN_ALARM)
                         .map(group -> Alarms.TOPIC_LINE + group.topic + ", "
                                 + (group.rows == null ? amount(group.letters, 0) : amount(0, group.rows)) + ": "
-                                + group.reason)
+                                + group.reason.replace('\n', ' '))
                         .collect(Collectors.joining());
     }
 

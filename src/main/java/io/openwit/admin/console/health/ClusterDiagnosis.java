@@ -71,10 +71,12 @@ final class ClusterDiagnosis {
         LOSSES.forEach(alarm -> holdUp("Acknowledged rows may be missing", ofAlarm(BAD, nameOf(alarm))));
         findSilentIngestNodes();
         findMissingRoles();
+        findDrainedRoles();
         findLostNodes();
         findPostgresOutage();
         findAlarms();
         findBottlenecks();
+        findUnreadTopics();
         others.sort(Comparator.comparing(problem -> !problem.level().equals(BAD)));
     }
 
@@ -159,7 +161,7 @@ final class ClusterDiagnosis {
                     receiver + " is " + UnitFormat.duration(backlog.ageSeconds()) + " behind",
                     "check it if the number does not fall", names(isHeldUp)));
         }
-        return Optional.of(new ClusterProblem(BAD, receiver + " does not take them",
+        return Optional.of(new ClusterProblem(BAD, receiver + " takes no rows",
                 "follow the alarm `" + failure + "` there", names(isHeldUp)));
     }
 
@@ -215,6 +217,25 @@ final class ClusterDiagnosis {
         }
     }
 
+    private void findDrainedRoles() {
+        for (MemberRole role : List.of(MemberRole.INGEST, MemberRole.GATEWAY)) {
+            Predicate<NodeHealth> runs = node -> node.has(role) && node.isAlive();
+            if (nodes.stream().filter(runs).allMatch(NodeHealth::isDraining)) {
+                ClusterProblem.of(BAD, names(runs.and(unnamed())),
+                        "is|are drained, so no " + role.label() + " node takes new work", "run `openwit undrain`")
+                        .ifPresent(others::add);
+            }
+        }
+    }
+
+    /// Any other problem is the likelier cause.
+    private void findUnreadTopics() {
+        if (problems().isEmpty() && new KafkaLag(null).equals(KafkaLag.of(nodes))) {
+            others.add(
+                    new ClusterProblem(WARN, "Kafka may be unread", "check the brokers and their readers", List.of()));
+        }
+    }
+
     private void findLostNodes() {
         ofAbsent(WARN, unnamed().and(NodeHealth::isLost), "").ifPresent(others::add);
         if (nodes.stream().anyMatch(NodeHealth::isLost)) {
@@ -227,6 +248,9 @@ final class ClusterDiagnosis {
 
     private void findPostgresOutage() {
         explained.addAll(OF_POSTGRES);
+        if (!withoutPostgres().isEmpty()) {
+            explained.add(Alarm.ARCHIVE_INDEX_BEHIND);
+        }
         ClusterProblem.of(WARN, withoutPostgres(), "cannot reach Postgres", "start Postgres, or repair the network")
                 .ifPresent(others::add);
     }
@@ -254,7 +278,8 @@ final class ClusterDiagnosis {
         }
         for (List<NodeHealth> affected : byStage.values()) {
             Judgement trouble = affected.getFirst().currentFlow().map(FlowSummary::trouble).orElseThrow();
-            String words = uncapitalised(trouble.sentence()).replaceFirst("\\.$", "");
+            // Rows that wait for Postgres or the archive would seem to contradict the start of the sentence.
+            String words = uncapitalised(trouble.sentence()).replaceFirst("(, so .* waits? in the WAL.*)?\\.$", "");
             others.add(new ClusterProblem(trouble.level().equals(BAD) ? BAD : WARN,
                     "node " + affected.getFirst().name() + " reports that " + words, "open its console",
                     affected.stream().map(NodeHealth::name).toList()));

@@ -8,7 +8,6 @@ import io.openwit.admin.api.ClusterPage;
 import io.openwit.admin.console.flow.FlowPageResponse.Judgement;
 import io.openwit.admin.console.flow.FlowSummary;
 import io.openwit.base.model.MemberRole;
-import io.openwit.base.telemetry.Alarm;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,17 +15,11 @@ import org.jspecify.annotations.Nullable;
 /// `/api/cluster/health`: the verdict on the cluster, and each node with its figures. A tenant gets only the level and
 /// what `/api/cluster` shows, because the figures count the rows of all tenants.
 public record ClusterHealthPage(ClusterMonitor monitor) implements AdminRoute {
-    /// The partitions of a lost reader may have no other one for this long, so that no node counts their lag.
-    private static final int TAKEOVER_SECONDS = 15;
-
     /// @param problems the first one stands in the verdict
     /// @param kafka null if no node reads it
     /// @param withoutPostgres the nodes that cannot reach it
-    public record Page(Judgement verdict, List<ClusterProblem> problems, @Nullable Kafka kafka,
+    public record Page(Judgement verdict, List<ClusterProblem> problems, @Nullable KafkaLag kafka,
             List<String> withoutPostgres, @Nullable String leader, List<Node> nodes) {}
-
-    /// @param lagRecords of all partitions; null if it is not known
-    public record Kafka(@Nullable Long lagRecords) {}
 
     /// @param address of the admin port, for people
     /// @param console null if only a browser on the node's own machine could open it
@@ -44,7 +37,7 @@ public record ClusterHealthPage(ClusterMonitor monitor) implements AdminRoute {
                 node.adminUrl(monitor.hasTls).filter(_ -> node.member().adminMachine().isEmpty()).orElse(null),
                 node.lastFlow().filter(_ -> isOperator).orElse(null), node.reportAgeSeconds(), node.stale())).toList();
         return new Page(verdict(diagnosis, request.caller()), isOperator ? diagnosis.problems() : List.of(),
-                isOperator ? kafka(cluster.nodes()) : null, diagnosis.withoutPostgres(), cluster.leader(), nodes);
+                isOperator ? KafkaLag.of(cluster.nodes()) : null, diagnosis.withoutPostgres(), cluster.leader(), nodes);
     }
 
     public Judgement verdict(AdminCaller caller) {
@@ -70,27 +63,5 @@ public record ClusterHealthPage(ClusterMonitor monitor) implements AdminRoute {
                 ? "The cluster is healthy."
                 : "The cluster needs the attention of its operator.";
         return caller.tenant().isEmpty() ? whole : new Judgement(whole.level(), forTenant, null);
-    }
-
-    private static @Nullable Kafka kafka(List<NodeHealth> nodes) {
-        if (nodes.stream().noneMatch(node -> node.lastFlow().filter(its -> its.sources().containsKey("kafka"))
-                .isPresent())) {
-            return null;
-        }
-        return new Kafka(nodes.stream().anyMatch(ClusterHealthPage::hidesLag)
-                ? null
-                : nodes.stream().flatMap(node -> node.currentFlow().map(FlowSummary::kafkaLag).stream())
-                        .reduce(Long::sum).orElse(null));
-    }
-
-    /// Whether the node may have partitions whose lag is not known.
-    private static boolean hidesLag(NodeHealth node) {
-        boolean mayRead = node.has(MemberRole.GATEWAY)
-                && node.lastFlow().map(flow -> flow.kafkaPartitions() > 0).orElse(node.isAlive());
-        if (!node.isAlive()) {
-            return mayRead && node.isLost() && node.reportAgeSeconds() < TAKEOVER_SECONDS;
-        }
-        return mayRead && node.currentFlow().map(FlowSummary::kafkaLag).isEmpty()
-                || node.alarms().contains(Alarm.KAFKA_UNREACHABLE.label());
     }
 }

@@ -29,6 +29,10 @@ record NodeHealth(ClusterPage.Shown member, @Nullable NodeReport report, double 
         return member.state().equals("lost");
     }
 
+    boolean isDraining() {
+        return member.state().startsWith("drain");
+    }
+
     /// The names without their subjects; none if the node is away.
     List<String> alarms() {
         return member.alarms().filter(_ -> isAlive()).orElse(List.of());

@@ -63,7 +63,7 @@ class ClusterHealthPageTest {
         assertThat(verdict()).startsWith("warn: 1 acknowledged row waits on n1, because storage is 30 s behind");
 
         cluster.report("n1", ingest(7, 30, UNREACHABLE));
-        assertThat(verdict()).startsWith("bad").contains("storage does not take them", UNREACHABLE);
+        assertThat(verdict()).startsWith("bad").contains("storage takes no rows", UNREACHABLE);
 
         cluster.set("s1", "ready", "storage-write-failed");
         assertThat(verdict()).contains("because node s1 has the alarm `storage-write-failed`");
@@ -75,7 +75,7 @@ class ClusterHealthPageTest {
         cluster.report("n1", new FlowSummary(null, Map.of(), 0, null, 0.0,
                 new Backlog("Output vendor", false, 50, true, 9, 0, "output-failing"), null, null));
 
-        assertThat(verdict()).contains("Up to 50 acknowledged rows wait on n1, because output vendor does not take");
+        assertThat(verdict()).contains("Up to 50 acknowledged rows wait on n1, because output vendor takes no rows");
     }
 
     @Test
@@ -89,6 +89,21 @@ class ClusterHealthPageTest {
                 "bad: " + STORED + ", but"
                         + " gateway nodes g1 and g2 are lost, so no new rows are accepted: start them again.");
         assertThat(page().problems()).hasSize(1);
+    }
+
+    @Test
+    void aDrainIsAProblemIfNoOtherNodeHasTheRole() {
+        cluster.set("g1", "drained");
+        cluster.set("g2", "stopped");
+
+        assertThat(verdict()).startsWith("bad").contains("node g1 is drained", "openwit undrain");
+    }
+
+    @Test
+    void topicsThatNoNodeReadsAreAProblem() {
+        List.of("g1", "g2").forEach(node -> cluster.report(node, gateway(0, null)));
+
+        assertThat(verdict()).startsWith("warn").contains("Kafka may be unread");
     }
 
     @Test
