@@ -55,7 +55,8 @@ ingestion:
     # request is split over several batches
     batch_bytes: 4MiB
     # maximum milliseconds from a batch's first row until it closes; a small batch waits at most a twentieth of this for
-    # more requests; if this key is set, Kafka's records wait for all of it
+    # more requests, or up to 180 in a busy cluster of more than three ingest nodes; if this key is set, Kafka's records
+    # wait for all of it
     batch_timeout_ms: 200
   kafka:
     # HOST:PORT of the brokers, as a list or separated by commas

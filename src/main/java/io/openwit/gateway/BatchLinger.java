@@ -18,8 +18,9 @@ import java.util.concurrent.Future;
 ///
 /// The wait counts from the end of the batch before, so the first request after a pause never waits.
 ///
-/// With [many][IngestNodeRoutes#areMany] ingest nodes, each gets few rows in that time. A batch then waits up to
-/// [#WAIT_PER_NODE] for each node, but only until the gateway has as many unanswered requests as it had lately.
+/// With [many][IngestNodeRoutes#areMany] ingest nodes, each gets few rows in that time. If the worker seals many
+/// batches, each then waits up to [#WAIT_PER_NODE] for each node, but only until the gateway has as many unanswered
+/// requests as it had lately.
 final class BatchLinger {
     /// A batch with this many rows waits for no further request.
     static final int WORTH_SEALING_ROWS = 1000;
@@ -36,6 +37,13 @@ final class BatchLinger {
     /// Keeps the answer within 200 ms, however many nodes there are.
     private static final Duration MAX_WAIT = Duration.ofMillis(180);
 
+    /// Batches that are this far apart on average cost little, so they do not wait that long.
+    private static final Duration CHEAP_INTERVAL = Duration.ofMillis(8);
+
+    /// The waits begin at the first of these values of [#excessNanos], which the second limits.
+    private static final Duration ALLOWED_EXCESS = Duration.ofMillis(250);
+    private static final Duration MAX_EXCESS = Duration.ofSeconds(2);
+
     /// The last expected request may reach another worker, which does not wake this one.
     private static final Duration RECHECK = Duration.ofMillis(5);
 
@@ -43,6 +51,10 @@ final class BatchLinger {
 
     /// The oldest one is first.
     private final LinkedHashMap<Key, LastBatch> lastBatches = new LinkedHashMap<>();
+
+    /// How far the worker was ahead of one batch in each [#CHEAP_INTERVAL] when it sealed the last one.
+    private long excessNanos;
+    private long sealedNanos;
 
     /// @param answer of the batch's first request, which is answered before the others
     private record LastBatch(long sealedNanos, int requests, Future<?> answer) {}
@@ -73,17 +85,24 @@ final class BatchLinger {
             return batch.firstNanos();
         }
         long end = batch.firstNanos() + Math.min(nodes * WAIT_PER_NODE.toNanos(), MAX_WAIT.toNanos());
-        return now - end < 0 && batch.parts().getLast().request().expectsOthers()
+        boolean isBusy = excessAt(batch.firstNanos()) > ALLOWED_EXCESS.toNanos();
+        return isBusy && now - end < 0 && batch.parts().getLast().request().expectsOthers()
                 ? Math.min(end, now + RECHECK.toNanos())
                 : batch.expectsUntilNanos();
     }
 
     /// Notes that the batch, which has rows, is sealed.
     void sealed(OpenBatch batch, long now) {
+        excessNanos = Math.min(excessAt(now) + CHEAP_INTERVAL.toNanos(), MAX_EXCESS.toNanos());
+        sealedNanos = now;
         Future<?> answer = batch.parts().getFirst().request().outcome();
         lastBatches.putLast(batch.key(), new LastBatch(now, batch.parts().size(), answer));
         if (lastBatches.size() > MAX_REMEMBERED) {
             lastBatches.pollFirstEntry();
         }
+    }
+
+    private long excessAt(long nanos) {
+        return Math.clamp(excessNanos - (nanos - sealedNanos), 0, excessNanos);
     }
 }

@@ -23,7 +23,8 @@ public final class GatewaySettings {
     public static final ConfigKey<Integer> BATCH_TIMEOUT_MS = BATCHING.key(
             "ingestion.batching.batch_timeout_ms", integer(1, 60_000), 200,
             "maximum milliseconds from a batch's first row until it closes; a small batch waits at most a twentieth of"
-                    + " this for more requests; if this key is set, Kafka's records wait for all of it");
+                    + " this for more requests, or up to 180 in a busy cluster of more than three ingest nodes; if"
+                    + " this key is set, Kafka's records wait for all of it");
 
     public static final ConfigKeySection BUFFER = new ConfigKeySection();
 

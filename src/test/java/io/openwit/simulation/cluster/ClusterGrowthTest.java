@@ -34,15 +34,16 @@ class ClusterGrowthTest {
     @ParameterizedTest
     @CsvSource({"SDK, 1", "AGENT, 1", "SDK, 2", "AGENT, 3", "SDK, 16"})
     void clientsThatWaitForTheirAnswersAreNotSlowedByThirtyNodes(Client client, int clients) {
-        Counts counts = new LoadedGateway(30, client).loadInTurn(clients, 1);
+        Counts counts = new LoadedGateway(30, client).loadInTurn(clients, 2);
 
         assertThat(counts.answerMillis).isNotEmpty()
                 .allMatch(millis -> millis <= LoadedGateway.NODE_ANSWER.toMillis() + (clients == 1 ? 1 : 15));
     }
 
-    @Test
-    void threeNodesAddNoWait() {
-        assertThat(new LoadedGateway(3, Client.SDK).load(1).answerMillis).isNotEmpty()
+    @ParameterizedTest
+    @CsvSource({"3, 100000", "30, 4000"})
+    void fewNodesOrFewBatchesAddNoWait(int nodes, int rowsPerSecond) {
+        assertThat(new LoadedGateway(nodes, Client.SDK).load(2, rowsPerSecond).answerMillis).isNotEmpty()
                 .allMatch(millis -> millis <= LoadedGateway.NODE_ANSWER.toMillis() + 11);
     }
 

@@ -160,7 +160,11 @@ final class LoadedGateway {
 
     /// Many clients send independently. The first two seconds do not count.
     Counts load(int seconds) {
-        double gapNanos = 1e9 * client.resources * client.rowsPerResource / ROWS_PER_SECOND;
+        return load(seconds, ROWS_PER_SECOND);
+    }
+
+    Counts load(int seconds, int rowsPerSecond) {
+        double gapNanos = 1e9 * client.resources * client.rowsPerResource / rowsPerSecond;
         for (double at = 0; at < (seconds + 2) * 1e9; at += gapNanos * timeline.random().nextExponential()) {
             timeline.after(Duration.ofNanos((long) at), () -> send(() -> {}));
         }
