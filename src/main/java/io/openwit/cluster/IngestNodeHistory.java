@@ -17,17 +17,19 @@ public final class IngestNodeHistory {
     private final NodeId self;
     private final Supplier<ClusterView> cluster;
     private final Clocks clocks;
+    private final GossipedBypasses gossiped;
 
     /// By the monotonic clock, and guarded by `this`.
-    private long bypassedNanos;
+    private long settledFromNanos;
     private long checkedNanos;
 
     public IngestNodeHistory(NodeId self, Supplier<ClusterView> cluster, Clocks clocks) {
         this.self = self;
         this.cluster = cluster;
         this.clocks = clocks;
-        bypassedNanos = clocks.monotonicNanos();
-        checkedNanos = bypassedNanos;
+        gossiped = new GossipedBypasses(clocks);
+        checkedNanos = clocks.monotonicNanos();
+        settledFromNanos = checkedNanos + RETRY_WINDOW.toNanos();
     }
 
     /// Call this about once a second. After a long pause, the node may have missed an announcement.
@@ -36,13 +38,14 @@ public final class IngestNodeHistory {
     public synchronized RoutingHistory describe(MemberState state, BigInteger bypassed) {
         long now = clocks.monotonicNanos();
         ClusterView view = cluster.get();
-        if (state != MemberState.READY || now - checkedNanos >= UnsettledNodes.ANNOUNCED.toNanos()
-                || UnsettledNodes.bypassedIn(view, clocks).test(self)) {
-            bypassedNanos = now;
+        if (gossiped.follow(view).test(self) || now - checkedNanos >= UnsettledNodes.ANNOUNCED.toNanos()) {
+            settledFromNanos = now + UnsettledNodes.UNSETTLED.toNanos();
+        } else if (state != MemberState.READY) {
+            settledFromNanos = now + Math.max(settledFromNanos - now, RETRY_WINDOW.toNanos());
         }
         checkedNanos = now;
-        long nodes = view.members().stream().filter(seen -> UnsettledNodes.wasSeenWithin(seen, RETRY_WINDOW, clocks))
+        long nodes = view.members().stream().filter(seen -> seen.wasSeenWithin(RETRY_WINDOW, clocks))
                 .filter(seen -> seen.member().ports().containsKey(RoutingPlanner.PORT_NAME)).count();
-        return new RoutingHistory(bypassed, now - bypassedNanos >= RETRY_WINDOW.toNanos(), (int) nodes);
+        return new RoutingHistory(bypassed, now - settledFromNanos >= 0, (int) nodes);
     }
 }

@@ -193,7 +193,7 @@ final class ReroutedDuplicateLookup {
 
         /// Whether gossip has seen the member so recently that its rows may still be retried.
         boolean isRecent(SeenMember seen) {
-            return UnsettledNodes.wasSeenWithin(seen, RETRY_WINDOW, clocks);
+            return seen.wasSeenWithin(RETRY_WINDOW, clocks);
         }
 
         void follow(ClusterView view) {

@@ -6,8 +6,6 @@ import com.google.common.collect.Maps;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.ClusterView;
-import io.openwit.base.model.ClusterView.SeenMember;
-import io.openwit.base.model.MemberRole;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingHistory;
 import io.openwit.base.model.RoutingTable;
@@ -17,7 +15,6 @@ import java.math.BigInteger;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -37,15 +34,19 @@ final class UnsettledNodes {
     /// A gateway announces a bypass for this long, so that gossip brings it to every member.
     static final Duration ANNOUNCED = Duration.ofSeconds(15);
 
+    /// How long a node is unsettled after a bypass. A last retry may still wait in a queue when its window ends.
+    static final Duration UNSETTLED = RETRY_WINDOW.plusSeconds(30);
+
     /// After a longer time between two steps, the process has stood still, and its view is stale for [#ANNOUNCED].
     private static final Duration MAX_STEP = Duration.ofSeconds(2);
 
     private final Clocks clocks;
+    private final GossipedBypasses gossiped;
 
     /// When this gateway has last bypassed each node, by the monotonic clock, for [#ANNOUNCED].
     private final Map<NodeId, Long> ownBypasses = new ConcurrentHashMap<>();
 
-    /// The same for all gateways, by the node's name, for the time of retries.
+    /// The same for all gateways, by the node's name, for [#UNSETTLED].
     private final Map<String, Long> allBypasses = new ConcurrentHashMap<>();
 
     /// Until its first batch, a gateway is only getting to know the nodes.
@@ -64,21 +65,9 @@ final class UnsettledNodes {
 
     UnsettledNodes(Clocks clocks) {
         this.clocks = clocks;
+        gossiped = new GossipedBypasses(clocks);
         followedNanos = clocks.monotonicNanos();
         staleUntilNanos = followedNanos;
-    }
-
-    /// Tests whether a gateway announces that it bypasses a node. One of an earlier release may bypass any.
-    static Predicate<NodeId> bypassedIn(ClusterView view, Clocks clocks) {
-        BigInteger bits = view.members().stream()
-                .filter(seen -> isGateway(seen) && wasSeenWithin(seen, ANNOUNCED, clocks))
-                .map(seen -> history(seen).map(RoutingHistory::bypassed).orElse(BigInteger.ZERO.not()))
-                .reduce(BigInteger.ZERO, BigInteger::or);
-        return node -> bits.testBit(RoutingHistory.bitOf(node));
-    }
-
-    static boolean wasSeenWithin(SeenMember seen, Duration time, Clocks clocks) {
-        return seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < time.toNanos();
     }
 
     /// Call this before a table that follows from the view takes effect.
@@ -93,15 +82,15 @@ final class UnsettledNodes {
                     .filter(node -> !free.contains(node) || !freeBefore.contains(node) || isLate.test(node))
                     .forEach(this::bypass);
         }
-        fitness.keySet().stream().filter(bypassedIn(view, clocks)).forEach(node -> allBypasses.put(node.value(), now));
+        fitness.keySet().stream().filter(gossiped.follow(view)).forEach(node -> allBypasses.put(node.value(), now));
         ownBypasses.values().removeIf(nanos -> now - nanos >= ANNOUNCED.toNanos());
-        allBypasses.values().removeIf(nanos -> now - nanos >= RETRY_WINDOW.toNanos());
+        allBypasses.values().removeIf(nanos -> now - nanos >= UNSETTLED.toNanos());
         Set<String> settled = view.members().stream()
-                .filter(seen -> history(seen).filter(RoutingHistory::isSettled).isPresent())
+                .filter(seen -> seen.member().health().history().filter(RoutingHistory::isSettled).isPresent())
                 .map(seen -> seen.member().node()).filter(free::contains).map(NodeId::value)
                 .collect(Collectors.toSet());
         staleUntilNanos = hasStoodStill() ? now + ANNOUNCED.toNanos() : staleUntilNanos;
-        nodes = now - staleUntilNanos >= 0 && isCertain(view, fitness.size())
+        nodes = now - staleUntilNanos >= 0 && knowsAll(view, fitness.size())
                 ? new Nodes(new RoutingTable(fitness.keySet().stream().map(NodeId::value).toList()), settled)
                 : null;
         followedNanos = now;
@@ -111,11 +100,10 @@ final class UnsettledNodes {
         return clocks.monotonicNanos() - followedNanos > MAX_STEP.toNanos();
     }
 
-    /// A lost gateway may bypass nodes unheard, and the stand-ins of an unknown node cannot be calculated.
-    private boolean isCertain(ClusterView view, int known) {
-        return known > 0 && known <= RoutingTable.MAX_NODES && view.members().stream().noneMatch(seen -> seen.alive()
-                ? history(seen).filter(its -> its.ingestNodes() > known).isPresent()
-                : seen.isLost() && isGateway(seen) && wasSeenWithin(seen, RETRY_WINDOW, clocks));
+    /// The stand-ins of an unknown node cannot be calculated.
+    private static boolean knowsAll(ClusterView view, int known) {
+        return known > 0 && known <= RoutingTable.MAX_NODES && view.alive().stream()
+                .flatMap(member -> member.health().history().stream()).noneMatch(its -> its.ingestNodes() > known);
     }
 
     void onBatch() {
@@ -153,13 +141,5 @@ final class UnsettledNodes {
             return _ -> true;
         }
         return node -> holders.contains(node.value());
-    }
-
-    private static boolean isGateway(SeenMember seen) {
-        return seen.member().roles().contains(MemberRole.GATEWAY);
-    }
-
-    private static Optional<RoutingHistory> history(SeenMember seen) {
-        return seen.member().health().history();
     }
 }

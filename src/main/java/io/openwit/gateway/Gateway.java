@@ -273,11 +273,10 @@ public final class Gateway implements AutoCloseable {
         }
         PendingRequest pending =
                 new PendingRequest(again ? request.alone() : request, run, namer, again || run != null, onDecoded);
-        boolean hasManyNodes = shared.routes().get().areMany();
-        if (hasManyNodes) {
+        if (shared.routes().get().areMany()) {
             pending.countIn(unanswered.of(request.caller().tenant(), request.signal(), request.source()));
         }
-        if (!pickWorker(request, hasManyNodes).offer(pending)) {
+        if (!pickWorker(request, pending.expectsOthers()).offer(pending)) {
             pending.uncount();
             return refused(request, "overload", shared.permits().throttled("the workers' queues are full"));
         }
@@ -299,11 +298,13 @@ public final class Gateway implements AutoCloseable {
     /// requests, and if that worker has a backlog, chooses the first of the workers that have the least to do. So a
     /// light load fills the pools of only a few workers.
     ///
-    /// @param hasManyNodes whether even a large request gives each node only a small piece
-    private GatewayWorker pickWorker(ExportRequest request, boolean hasManyNodes) {
+    /// @param expectsOthers among many nodes, even a large request then shares its batches, if it is quick to read
+    private GatewayWorker pickWorker(ExportRequest request, boolean expectsOthers) {
         int stream = request.caller().tenant().hashCode() + request.signal().ordinal();
         GatewayWorker usual = workers.get(Math.floorMod(stream, workers.size()));
-        if ((hasManyNodes || request.body().length() < LARGE_BYTES) && usual.waitingBytes() < BACKLOG_BYTES) {
+        boolean shares = expectsOthers && request.encoding() == RequestEncoding.PROTOBUF
+                && !shared.rules().of(request.caller().tenant(), request.signal()).mayBeSlow();
+        if ((shares || request.body().length() < LARGE_BYTES) && usual.waitingBytes() < BACKLOG_BYTES) {
             return usual;
         }
         GatewayWorker freest = workers.getFirst();

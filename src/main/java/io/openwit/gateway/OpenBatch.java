@@ -1,5 +1,6 @@
 package io.openwit.gateway;
 
+import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Outcome;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /// A batch that is being filled: its columns, and the requests that own the rows. Owned by one worker.
 final class OpenBatch {
@@ -114,8 +116,11 @@ final class OpenBatch {
         }
     }
 
-    Set<Long> routingHashes() {
-        return routingHashes.size() <= MAX_ROUTING_HASHES ? routingHashes : Set.of();
+    /// Empty if a row may have had another route: a log with a uid can come again behind another first resource.
+    Set<Long> routingHashes(BatchHeader sealed) {
+        boolean hasUids = key.signal == Signal.LOGS && !routingHashes.isEmpty()
+                && IntStream.range(0, sealed.rows()).anyMatch(sealed::matchesAlone);
+        return routingHashes.size() > MAX_ROUTING_HASHES || hasUids ? Set.of() : routingHashes;
     }
 
     /// The traces of the requests that are sampled.

@@ -121,8 +121,9 @@ final class OpenBatches {
     private boolean hasRoom(OpenBatch batch, int requestBytes) {
         IngestNodeRoutes all = routes.get();
         boolean getsShare = all.areMany() && batch.bytes() <= batchBytes / 4;
-        long bytes = batch.bytes() + (getsShare ? requestBytes / all.nodes().size() : requestBytes);
-        return bytes <= batchBytes && batch.columns().rows() * bytes / Math.max(1, batch.bytes()) <= maxBatchRows;
+        long bytes = batch.bytes() + requestBytes;
+        return (getsShare ? batch.bytes() + requestBytes / all.nodes().size() : bytes) <= batchBytes
+                && batch.columns().rows() * bytes / Math.max(1, batch.bytes()) <= maxBatchRows;
     }
 
     /// Creates a batch for a piece of a split part.
@@ -265,7 +266,7 @@ final class OpenBatches {
                     .with(StageSpanAttribute.SIGNAL, batch.key().signal().label())
                     .with(StageSpanAttribute.ROWS, batch.columns().rows())
                     .with(StageSpanAttribute.REQUESTS, batch.parts().size());
-            sealed = batch.columns().seal(sealer, batch.sources(origin)).routedBy(batch.routingHashes());
+            sealed = batch.columns().seal(sealer, batch.sources(origin));
         } catch (RuntimeException | Error e) {
             if (!isForContent(e) || !OpenBatch.haveRecords(batch.parts())) {
                 LOG.log(Level.SEVERE, "batch not encoded: key=" + batch.key() + " requests=" + batch.parts().size(), e);
@@ -276,7 +277,7 @@ final class OpenBatches {
             return;
         }
         pool.release(batch.columns());
-        delivery.send(batch.key(), sealed, batch.parts());
+        delivery.send(batch.key(), sealed.routedBy(batch.routingHashes(sealed.header())), batch.parts());
     }
 
     /// Removes a batch from the open batches.

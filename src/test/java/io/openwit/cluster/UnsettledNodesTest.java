@@ -40,6 +40,7 @@ class UnsettledNodesTest {
     private final ManualClocks clocks = new ManualClocks();
     private final UnsettledNodes gateway = new UnsettledNodes(clocks);
     private final Map<String, SeenMember> members = new TreeMap<>();
+    private long epoch = 1;
 
     UnsettledNodesTest() {
         ALL.forEach(node -> see(node, true, CALM));
@@ -55,12 +56,12 @@ class UnsettledNodesTest {
     }
 
     @Test
-    void theNextNodeAndTheStandInAreAskedForFiveMinutesAfterAnotherGatewaysBypass() {
+    void theNextNodeAndTheStandInAreAskedWhileClientsRetryAfterAnotherGatewaysBypass() {
         see("g2", true, bypassing(OWNER));
         holders();
         see("g2", true, CALM);
 
-        for (int second = 0; second < 299; second++) {
+        for (int second = 0; second < 329; second++) {
             clocks.passSeconds(1);
             holders();
         }
@@ -89,17 +90,24 @@ class UnsettledNodesTest {
             see("g2", true, seconds == 400 ? bypassing(OWNER) : CALM);
 
             assertThat(history.describe(MemberState.READY, BigInteger.ZERO).isSettled()).as("after %d s", seconds)
-                    .isEqualTo(seconds >= 300 && seconds < 400 || seconds >= 700);
+                    .isEqualTo(seconds >= 300 && seconds < 400 || seconds >= 730);
         }
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"a gateway of 0.8.0", "a lost gateway", "a pause", "an unknown ingest node"})
+    @ValueSource(strings = {"a gateway of 0.8.0", "a lost gateway", "a killed gateway", "a pause",
+        "an unknown ingest node"})
     void allAreAskedBecauseOf(String doubt) {
         switch (doubt) {
             case "a gateway of 0.8.0" -> see("g2", true, null);
             case "a lost gateway" -> see("g2", false, CALM);
             case "a pause" -> clocks.passSeconds(3);
+            case "a killed gateway" -> {
+                see("g2", true, CALM);
+                holders();
+                epoch++;
+                see("g2", true, CALM);
+            }
             default -> see(OWNER, true, new RoutingHistory(BigInteger.ZERO, true, 31));
         }
 
@@ -117,7 +125,7 @@ class UnsettledNodesTest {
 
     private void see(String node, boolean isAlive, RoutingHistory history) {
         boolean isIngest = node.startsWith("n");
-        Member member = new Member(new NodeId(node), 1, Set.of(isIngest ? MemberRole.INGEST : MemberRole.GATEWAY),
+        Member member = new Member(new NodeId(node), epoch, Set.of(isIngest ? MemberRole.INGEST : MemberRole.GATEWAY),
                 isIngest ? Map.of("bulk", node + ":1") : Map.of(), MemberState.READY, 100, 0,
                 IngestRoutingExclusions.NONE, 1, "test",
                 new Member.Health(List.of(), Set.of(), false, 0, Optional.ofNullable(history)));

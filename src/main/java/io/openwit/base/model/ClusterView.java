@@ -1,5 +1,6 @@
 package io.openwit.base.model;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,6 +13,10 @@ public record ClusterView(List<SeenMember> members) {
     /// @param alive false if the member has left, or has not answered for some seconds
     /// @param lastSeenNanos when this node last heard from the member, in nanoseconds since 1970
     public record SeenMember(Member member, boolean alive, long lastSeenNanos) {
+        public boolean wasSeenWithin(Duration time, Clocks clocks) {
+            return alive || clocks.wallNanos() - lastSeenNanos < time.toNanos();
+        }
+
         /// Whether the member is away without a clean stop.
         public boolean isLost() {
             return !alive && member.state() != MemberState.LEAVING;

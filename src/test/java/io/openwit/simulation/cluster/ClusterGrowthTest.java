@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,7 @@ class ClusterGrowthTest {
     @ParameterizedTest
     @EnumSource
     void batchesStayLargeWithThirtyNodesAndAGatewaysStartCausesNoLookup(Client client) {
-        Counts counts = new LoadedGateway(30, client).load(client == Client.COLLECTOR ? 8 : 3);
+        Counts counts = new LoadedGateway(30, client).load(client == Client.SDK ? 3 : 10);
 
         assertThat(counts.rowsPerBatch()).isGreaterThan(500);
         assertThat(counts.medianMillis()).isLessThanOrEqualTo(200);
@@ -38,6 +39,14 @@ class ClusterGrowthTest {
 
         assertThat(counts.answerMillis).isNotEmpty()
                 .allMatch(millis -> millis <= LoadedGateway.NODE_ANSWER.toMillis() + (clients == 1 ? 1 : 15));
+    }
+
+    @Test
+    void anOccasionalRequestDoesNotHoldUpAClientThatWaitsForItsAnswers() {
+        LoadedGateway gateway = new LoadedGateway(30, Client.AGENT);
+        IntStream.range(0, 4).forEach(second -> gateway.sendOnceAfter(Duration.ofMillis(1_000L * second + 5)));
+
+        assertThat(gateway.loadInTurn(1, 4).answerMillis).hasSizeGreaterThan(200);
     }
 
     @ParameterizedTest

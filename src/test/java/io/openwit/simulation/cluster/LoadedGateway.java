@@ -179,6 +179,10 @@ final class LoadedGateway {
         return measure(seconds);
     }
 
+    void sendOnceAfter(Duration time) {
+        timeline.after(time, () -> send(() -> {}));
+    }
+
     private void sendUntil(long endNanos) {
         if (timeline.now() < endNanos) {
             timeline.after(timeline.millis(0, 2), () -> send(() -> sendUntil(endNanos)));
