@@ -173,7 +173,8 @@ public final class InputDeadLetterStore implements ScrubPacer.Check {
         return keep(List.of(letter), true).get(0);
     }
 
-    /// Stores dead letters with one write for each file. If a dead letter does not fit, smaller ones after it can still be stored.
+    /// Stores dead letters with one write for each file. If a dead letter does not fit, smaller ones after it can
+    /// still be stored.
     ///
     /// @param force whether the dead letters must be durable when this returns
     /// @return the indexes in `deadLetters` of those that were stored

@@ -32,8 +32,8 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
 /// Light traffic that gives each view of the console something to show. A few tenants send [ShopRequestGenerator]
-/// through gRPC and HTTP, at rates that rise and fall, and repeat some requests. With a broker, the default tenant sends
-/// through Kafka. Used by one thread.
+/// through gRPC and HTTP, at rates that rise and fall, and repeat some requests. With a broker, the default tenant
+/// sends through Kafka. Used by one thread.
 public final class ShopTraffic implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShopTraffic.class.getName());
     private static final long TICK_NANOS = 250_000_000L;
