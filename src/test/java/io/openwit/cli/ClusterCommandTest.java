@@ -12,6 +12,8 @@ class ClusterCommandTest {
     @ParameterizedTest
     @CsvSource({
         "127.0.0.1:9600, m2.example:7946, 127.0.0.1:9600 on m2.example",
+        "localhost:9600, m2.example:7946, localhost:9600 on m2.example",
+        "[::1]:9600, m2.example:7946, [::1]:9600 on m2.example",
         "127.0.0.1:9600, 127.0.0.1:7946, 127.0.0.1:9600",
         "m2.example:9600, m2.example:7946, m2.example:9600"
     })

@@ -64,8 +64,13 @@ public record ClusterPage(
 
         /// The node's machine, if its admin port can be reached only there while gossip reaches further.
         public Optional<String> adminMachine() {
-            return host("admin").filter(HostPort::isLoopback).flatMap(_ -> host("gossip"))
-                    .filter(machine -> !HostPort.isLoopback(machine));
+            return host("admin").filter(Shown::isLoopback).flatMap(_ -> host("gossip"))
+                    .filter(machine -> !isLoopback(machine));
+        }
+
+        /// Resolves no name, because the page must also answer while DNS is down.
+        private static boolean isLoopback(String host) {
+            return host.matches("(?i)localhost|127(\\.\\d+){3}|[0:]*:0*1");
         }
 
         private Optional<String> host(String port) {
