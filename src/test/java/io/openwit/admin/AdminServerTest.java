@@ -237,7 +237,7 @@ class AdminServerTest {
                 "/api/query", "/api/flow", "/api/flow/history", "/api/tenants", "/api/tail", "/api/batches",
                 "/api/batches/ID", "/api/deadletters", "/api/deadletters/ID", "/api/deadletters/groups",
                 "/api/deadletters/example", "/api/schemas", "/api/sources/kafka", "/api/cluster", "/api/cost",
-                "/api/caps", "/api/sent", "/api/slices", "/api/trace").contains(path);
+                "/api/caps", "/api/sent", "/api/slices", "/api/trace", "/api/cluster/health").contains(path);
 
         assertThat(refusal(entry, request(path, ""))).isEqualTo(isOpen ? 0 : 401);
         assertThat(refusal(entry, request(path, "wrong"))).isEqualTo(isOpen ? 0 : 401);
