@@ -65,6 +65,7 @@ class MonitoringTest {
                 NodeInJvm node = NodeInJvm.startWithFile(directory, config, readingFrom(broker, directory));
                 PrometheusProcess prometheus = new PrometheusProcess(directory, node, RULES)) {
             Files.writeString(config, "a mistake, which raises an alarm");
+            loseAMember(node, directory);
             Set<String> withoutData = queries();
             withoutData.add("ALERTS{alertname=\"OpenWitAlarm\", alarm=\"config-file\"}");
             prometheus.awaitReady(LIMIT);
@@ -84,10 +85,21 @@ class MonitoringTest {
     private static Map<String, String> readingFrom(KafkaBroker broker, Path directory) throws Exception {
         broker.create("otlp_logs", 1);
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
+        settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
         broker.asSource("monitoring", "otlp_{signal}").stream()
                 .map(setting -> setting.split("=", 2))
                 .forEach(setting -> settings.put(setting[0], setting[1]));
         return settings;
+    }
+
+    private static void loseAMember(RunningNode node, Path directory) throws Exception {
+        Map<String, String> settings = Shape.withoutPostgres(directory.resolve("lost"), "lost-storage");
+        settings.put("networking.gossip.listen_addr", "127.0.0.1:0");
+        settings.put("networking.gossip.seeds", node.server("gossip"));
+        try (NodeProcess member = NodeProcess.start(directory, "storage", settings)) {
+            await().atMost(LIMIT).until(() -> node.admin("/api/cluster").contains("lost-storage"));
+            member.kill();
+        }
     }
 
     /// Sends rows that are accepted and rejected, a request that is refused, and a query.
