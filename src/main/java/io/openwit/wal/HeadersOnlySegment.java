@@ -6,20 +6,23 @@ import io.openwit.base.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// Writes a segment without its rows. The dedup windows and the metastore still need this after the segment was
-/// recycled.
+/// recycled. Owned by one thread.
 ///
 /// Groups and frames have the same layout as in a segment, but there are no gaps between groups and no end marks. The
 /// file is written under another name, forced, and then renamed, so a file with the name of a heads file is complete.
 final class HeadersOnlySegment {
-    private HeadersOnlySegment() {}
+    /// Both are reused, because only a garbage collection frees their direct buffers. Their first use allocates those.
+    private final WalGroupWriter writer = new WalGroupWriter();
+    private @Nullable DirectIoAppender appender;
 
     /// Writes the heads file of a closed segment, from its draft if there is one, or else from the segment file.
     /// Damaged parts of the segment file are left out and reported.
     ///
     /// @return size of the heads file in bytes
-    static long write(Disk disk, Path directory, Segment segment, DamagedWalRanges damagedRanges) throws IOException {
+    long write(Disk disk, Path directory, Segment segment, DamagedWalRanges damagedRanges) throws IOException {
         Path made = directory.resolve("heads.tmp");
         try (DiskFile out = disk.create(made)) {
             // The draft can be taken only once. If writing it fails, the next attempt reads the segment.
@@ -40,13 +43,14 @@ final class HeadersOnlySegment {
     }
 
     /// Copies the heads out of a segment file.
-    private static SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, DamagedWalRanges damagedRanges)
+    private SegmentHeader.Summary copy(Disk disk, Segment segment, DiskFile out, DamagedWalRanges damagedRanges)
             throws IOException {
-        DirectIoAppender groups = new DirectIoAppender(out, SegmentHeader.BLOCK_BYTES);
+        DirectIoAppender groups = appender == null ? new DirectIoAppender(out, 0) : appender;
+        appender = groups;
+        groups.begin(out, SegmentHeader.BLOCK_BYTES);
         // The offset is not needed, because the groups come in order and without gaps.
         WalGroupWriter.Target target = (pieces, count, _) -> groups.append(pieces, count);
-        HeadersOnlySegmentWriter heads =
-                new HeadersOnlySegmentWriter(new WalGroupWriter(), target, segment.header().nonce());
+        HeadersOnlySegmentWriter heads = new HeadersOnlySegmentWriter(writer, target, segment.header().nonce());
         FrameIterator.Skipped damage = (from, to, what) -> damagedRanges.add(
                 segment.first() + from, segment.first() + to, segment.path() + ": " + what + " at offset " + from);
         long limit = segment.end() - segment.first();

@@ -34,6 +34,7 @@ final class WalHousekeeper implements Stepper {
 
     private final WalConfig config;
     private final Disk disk;
+    private final HeadersOnlySegment headsFiles = new HeadersOnlySegment();
     private final Segments segments;
     private final SpareSegments spares;
     private final WalCapacity capacity;
@@ -206,7 +207,7 @@ final class WalHousekeeper implements Stepper {
         for (Segment segment : segments.oldestFirst()) {
             if (segment.closed() && segment.hasRows() && !segment.hasHeads()) {
                 try {
-                    long bytes = HeadersOnlySegment.write(disk, config.directory(), segment, segments.quarantine());
+                    long bytes = headsFiles.write(disk, config.directory(), segment, segments.quarantine());
                     telemetry.metrics().walHeadsBytesWritten.inc(bytes);
                 } catch (NoSuchFileException | DamagedSegmentException e) {
                     segments.quarantine().add(segment.first(), segment.end(), "the segment is lost: " + e.getMessage());

@@ -80,7 +80,7 @@ class HeadsFileBuilderTest {
     }
 
     private void writeHeads(long number) throws IOException {
-        HeadersOnlySegment.write(disk, dir, segment(number), wal.segments().quarantine());
+        new HeadersOnlySegment().write(disk, dir, segment(number), wal.segments().quarantine());
     }
 
     /// Writes the heads file twice. The draft can be used once, so the second file is written from the segment.
