@@ -95,6 +95,18 @@ class SpreadByNodeTest {
     }
 
     @Test
+    void storageWithoutALakeStillRefusesItsBacklogAfterItHasLeftTheList() throws Exception {
+        NodeInJvm plain = storage(Shape.withoutPostgres(dir.resolve("s0"), "s0"));
+        NodeInJvm sender = sender("n0", List.of(plain));
+        sendSomeRows(sender);
+
+        restart(sender, "handoff.flight.endpoints", listOf(List.of(storage(ofLake("s1", 3_600)))));
+
+        awaitAlarm(sender, "node needs a lake");
+        assertThat(Sql.of(plain).number("select count(*) from logs")).isZero();
+    }
+
+    @Test
     void rowsThatAFormerStorageNodeLosesAreReportedRestoredAndErased() throws Exception {
         List<NodeInJvm> stores = List.of(storage(ofLake("s0", 3_600)), storage(ofLake("s1", 3_600)));
         NodeInJvm sender = sender("n0", stores);

@@ -183,8 +183,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
 
     /// The way to an endpoint. The senders share the limits, so that memory does not grow with their number.
     public HandoffConfig config(NamedStorageEndpoint to) {
-        boolean needsLake =
-                spread == EndpointSpread.NODE && target.inside().isEmpty() && target.endpoints().contains(to);
+        boolean needsLake = spread == EndpointSpread.NODE && target.inside().isEmpty();
         return config(wiring, target, to, router.endpoints().size(), needsLake);
     }
 
