@@ -14,6 +14,7 @@ import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
 import io.openwit.base.model.Signal;
+import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.gateway.access.Caller;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A gateway reads random stretches of a partition in random runs, again and again, while its ingest node loses power.
@@ -116,6 +118,25 @@ class RecordRunSimulationTest {
             assertThat(storedRows).hasValue(expected.size());
         }
         at.assertBooksBalance();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void onlyTheRecordsOfTheTopicsSignalAreTakenFromARun(Signal signal) throws Exception {
+        at.routes = IngestNodeRoutes.lone("model", this::note);
+        OtlpGenerator otlp = new OtlpGenerator("run", 1, FakeClocks.START_NANOS, 1);
+        List<Signal> sent = new Random(1).ints(RECORDS, 0, 3).mapToObj(i -> Signal.values()[i]).toList();
+        List<byte[]> topic = new ArrayList<>();
+        for (Signal each : sent) {
+            otlp.write(each, topic.size(), 1);
+            topic.add(Arrays.copyOfRange(otlp.array(), otlp.offset(), otlp.offset() + otlp.length()));
+        }
+
+        List<String> verdicts = read(signal, RequestEncoding.PROTOBUF, topic, 0, RECORDS);
+
+        assertThat(rows).hasSize(Collections.frequency(sent, signal));
+        assertThat(verdicts).map(verdict -> verdict.startsWith("Rejected"))
+                .isEqualTo(sent.stream().map(each -> each != signal).toList());
     }
 
     @Test

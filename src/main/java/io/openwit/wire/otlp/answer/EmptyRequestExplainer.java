@@ -137,13 +137,17 @@ public final class EmptyRequestExplainer {
     }
 
     private @Nullable Signal signalOfRow(int from, int end) throws MalformedRequestException {
+        // Encoders write the fields in the order of their numbers, and only a log begins with a time.
+        if (protobuf.bytes()[from] == LogTag.TIME_UNIX_NANO) {
+            return Signal.LOGS;
+        }
         boolean hasLogTime = false;
         boolean hasSpanTime = false;
-        boolean hasPoint = false;
+        long data = 0;
         int firstText = -1;
         int secondText = -1;
         int at = from;
-        while (at < end) {
+        while (at < end && !(hasSpanTime && firstText == TRACE_ID_BYTES && secondText == SPAN_ID_BYTES)) {
             long head = protobuf.head(at, end);
             int content = ProtobufReader.behind(head);
             at = protobuf.skip(head, end);
@@ -153,8 +157,9 @@ public final class EmptyRequestExplainer {
                 // In a metric, these two are the name and the description.
                 case SpanTag.TRACE_ID -> firstText = Slice.length(protobuf.slice(content, end));
                 case SpanTag.SPAN_ID -> secondText = Slice.length(protobuf.slice(content, end));
-                default -> hasPoint |=
-                        MetricKind.ofTag(ProtobufReader.tag(head)) != null && hasPoint(protobuf.slice(content, end));
+                // Spans and logs have fields with these tags too, so the content is read only if nothing else decides.
+                default -> data =
+                        MetricKind.ofTag(ProtobufReader.tag(head)) == null ? data : protobuf.slice(content, end);
             }
         }
         if (firstText < 0) {
@@ -163,7 +168,7 @@ public final class EmptyRequestExplainer {
         if (hasSpanTime) {
             return firstText == TRACE_ID_BYTES && secondText == SPAN_ID_BYTES ? Signal.TRACES : null;
         }
-        return hasPoint ? Signal.METRICS : null;
+        return hasPoint(data) ? Signal.METRICS : null;
     }
 
     /// Whether a message is the data of a metric: its first field 1 is a point with a time.
