@@ -73,6 +73,10 @@ public final class DedupWindow implements AutoCloseable {
     private final long[] expected = new long[MAX_EXPECTED];
     private int expectedCount;
 
+    /// Keeps the compiler from removing the reads of [#touch].
+    @SuppressWarnings("UnusedVariable")
+    private int touched;
+
     private OffHeapMemory memory;
     private int capacity;
     private int bucketShift;
@@ -377,10 +381,22 @@ public final class DedupWindow implements AutoCloseable {
         long end = tail;
         tail = head;
         while (tail < end) {
-            long at = oldFingerprints + (tail & oldMask) * FINGERPRINT_BYTES;
-            append(longAt(at), longAt(at + 8), intAt(oldAges + (tail & oldMask) * Integer.BYTES));
+            long from = tail & oldMask;
+            int count = (int) Math.min(MAX_EXPECTED, Math.min(end - tail, oldMask + 1 - from));
+            move(oldFingerprints + from * FINGERPRINT_BYTES, oldAges + from * Integer.BYTES, count);
         }
         old.close();
+    }
+
+    /// Appends consecutive entries of the old ring. Their buckets are loaded first, so that the cache misses overlap.
+    private void move(long itsFingerprints, long itsAges, int count) {
+        for (long i = 0, at = itsFingerprints; i < count; i++, at += FINGERPRINT_BYTES) {
+            expect(longAt(at), longAt(at + 8));
+        }
+        touched += touch();
+        for (long i = 0, at = itsFingerprints; i < count; i++, at += FINGERPRINT_BYTES) {
+            append(longAt(at), longAt(at + 8), intAt(itsAges + i * Integer.BYTES));
+        }
     }
 
     // --- the ring

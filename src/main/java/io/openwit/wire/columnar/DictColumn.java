@@ -139,6 +139,16 @@ public final class DictColumn extends Column {
         validity.copy(count++, earlier);
     }
 
+    /// Appends a range of the earlier values again.
+    void appendCopies(int first, int length) {
+        int at = indices.room(length);
+        System.arraycopy(indices.array, first, indices.array, at, length);
+        for (int i = 0; i < length && validity.nulls() != 0; i++) {
+            validity.copy(count + i, first + i);
+        }
+        count += length;
+    }
+
     @Override
     void appendNothing(int times) {
         indices.fill(0, times);

@@ -147,10 +147,10 @@ public final class MapColumn extends Column {
 
     /// Appends an earlier map again.
     void appendCopy(int earlier) {
-        for (int entry = offsets.array[earlier]; entry < offsets.array[earlier + 1]; entry++) {
-            keys.appendCopy(entry);
-            values.appendCopy(entry);
-        }
+        int first = offsets.array[earlier];
+        int entries = offsets.array[earlier + 1] - first;
+        keys.appendCopies(first, entries);
+        values.appendCopies(first, entries);
         offsets.put(keys.count);
         validity.copy(count++, earlier);
     }
