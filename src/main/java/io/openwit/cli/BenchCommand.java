@@ -353,8 +353,11 @@ final class BenchCommand extends Subcommand {
 
         @Option(names = "--cases", paramLabel = "CASE", split = ",",
                 description = "Any of: p1, p12, p200 (that many partitions; the other cases have 12), java (the Java"
-                        + " client), parquet (the node stores the rows), paced (5,000 records a second instead of a"
-                        + " backlog), bad (one record in 100 is cut off), spans (one OTLP span in a record), large"
+                        + " client), parquet (the node stores the rows), parquet_span, parquet_log, parquet_point (the"
+                        + " same with one OTLP row in a record), roles (like parquet, with a process for each role),"
+                        + " kill (like parquet; then the program is killed and started), paced (5,000 records a second"
+                        + " instead of a backlog), bad (one record in 100 is cut off), spans (one OTLP span in a"
+                        + " record), spans500, logs500 (that many in a record), large"
                         + " (1,000 OTLP logs in a record), metrics (one partition gets a burst of records of 74 kB; the"
                         + " WAL has a copy), distant (like large, but uncompressed, at a round trip of 30 ms to"
                         + " the broker, and handed off over Flight), distant_java (the same with the Java client)."
@@ -372,14 +375,18 @@ final class BenchCommand extends Subcommand {
 
         @Option(names = "--collector", paramLabel = "PROGRAM",
                 description = "A recent Collector with the Kafka receiver, the batch processor and the OTLP exporter."
-                        + " It gets batches of 4,000 rows and a queue in memory, and skips java, parquet, metrics and"
-                        + " the distant cases.")
+                        + " It gets batches of 4,000 rows and a queue in memory, always forwards, and skips java,"
+                        + " roles, metrics and the distant cases.")
         private @Nullable Path collector;
 
         @Option(names = "--against", paramLabel = "SCRIPT",
                 description = "The script openwit of another build, which runs with the same settings. Repeat the"
                         + " option for several builds; the table numbers them in that order.")
         private List<Path> against = List.of();
+
+        @Option(names = "--warm",
+                description = "After its backlog, each node reads as many records again, while they are written.")
+        private boolean isAlsoWarm;
 
         Kafka() {
             super(30);
@@ -397,7 +404,7 @@ final class BenchCommand extends Subcommand {
                 others.add(prepared(program("--against", script)));
             }
             KafkaBench.Plan plan = new KafkaBench.Plan(
-                    cases.stream().distinct().toList(), records, rounds, preparedScript(), others, peer);
+                    cases.stream().distinct().toList(), records, rounds, preparedScript(), others, peer, isAlsoWarm);
             progress("starting a Kafka broker");
             // Kafka's default. Each program completes its start meanwhile, as it does with users' brokers.
             String joinDelay = "group.initial.rebalance.delay.ms=3000\n";

@@ -22,6 +22,7 @@ import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -52,6 +53,7 @@ final class BenchedProcess implements AutoCloseable {
     private final Path directory;
     private final Ports ports;
     private final ProcessBuilder builder;
+    private final List<Process> companions = new ArrayList<>();
     private long startedNanos;
     private Process process;
 
@@ -74,18 +76,26 @@ final class BenchedProcess implements AutoCloseable {
         try (ServerSocket http = freePort(); ServerSocket grpc = freePort(); ServerSocket admin = freePort()) {
             ports = new Ports(http.getLocalPort(), grpc.getLocalPort(), admin.getLocalPort(), sinkPort);
         }
-        builder = new ProcessBuilder(program.prepare(Files.createDirectory(data()), ports))
+        List<String> command = program.prepare(Files.createDirectory(data()), ports);
+        builder = new ProcessBuilder()
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
         // The settings of the user's own node must not change the node that is measured.
         builder.environment().keySet().removeAll(EnvironmentSettings.in(System.getenv()).keySet());
+        for (List<String> companion : program.companions(data(), ports)) {
+            companions.add(builder.command(companion).start());
+        }
         startedNanos = System.nanoTime();
-        process = builder.start();
+        process = builder.command(command).start();
     }
 
-    /// Kills the process, but not its Postgres, and starts it again with the same files.
-    void killAndStart() throws IOException, InterruptedException {
+    /// Kills the process, but not its Postgres.
+    void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
+    }
+
+    /// Starts the process with the same files.
+    void startAgain() throws IOException {
         startedNanos = System.nanoTime();
         process = builder.start();
     }
@@ -97,6 +107,10 @@ final class BenchedProcess implements AutoCloseable {
     /// The rows that a node's output has sent.
     long outputRows() throws IOException {
         return read(new RowCounter(ports.admin(), "openwit_output_rows_total"));
+    }
+
+    boolean stores() {
+        return program.storedRows(ports).isPresent();
     }
 
     /// The rows that the program has stored, or else those that have reached the sink.
@@ -124,7 +138,7 @@ final class BenchedProcess implements AutoCloseable {
         long began = System.nanoTime();
         CpuTime used = cpuTime();
         int calmPolls = 0;
-        while (calmPolls < (program.storedRows(ports).isPresent() ? CALM_POLLS_OF_STORAGE : CALM_POLLS)) {
+        while (calmPolls < (stores() ? CALM_POLLS_OF_STORAGE : CALM_POLLS)) {
             if (System.nanoTime() - began > REST_LIMIT.toNanos()) {
                 throw failure("did not come to rest within " + REST_LIMIT.toSeconds() + " s");
             }
@@ -132,7 +146,8 @@ final class BenchedProcess implements AutoCloseable {
             long before = used.nanos();
             used = cpuTime();
             requireAlive();
-            calmPolls = used.nanos() - before < RESTING_CORES * REST_POLL.toNanos() ? calmPolls + 1 : 0;
+            long nanosOfEach = (used.nanos() - before) / (1 + companions.size());
+            calmPolls = nanosOfEach < RESTING_CORES * REST_POLL.toNanos() ? calmPolls + 1 : 0;
         }
         return used;
     }
@@ -209,7 +224,7 @@ final class BenchedProcess implements AutoCloseable {
         List<ProcessHandle> postgres = postgres();
         long postgresNanos = postgres.stream().mapToLong(LinuxProcessStats::cpuNanos).sum();
         // Postgres is a descendant only while it starts.
-        long ownNanos = family(process.toHandle())
+        long ownNanos = processes()
                 .filter(each -> !postgres.contains(each))
                 .mapToLong(LinuxProcessStats::cpuNanos)
                 .sum();
@@ -226,8 +241,12 @@ final class BenchedProcess implements AutoCloseable {
 
     /// The most memory that the process and its children have occupied since the start, and what Postgres has now.
     long peakResidentBytes() {
-        return family(process.toHandle()).mapToLong(LinuxProcessStats::peakResidentBytes).sum()
+        return processes().mapToLong(LinuxProcessStats::peakResidentBytes).sum()
                 + postgres().stream().mapToLong(LinuxProcessStats::proportionalBytes).sum();
+    }
+
+    private Stream<ProcessHandle> processes() {
+        return Stream.concat(Stream.of(process), companions.stream()).flatMap(each -> family(each.toHandle()));
     }
 
     private static Stream<ProcessHandle> family(ProcessHandle parent) {
@@ -266,7 +285,7 @@ final class BenchedProcess implements AutoCloseable {
     @Override
     public void close() throws IOException {
         // The process stops its own children and Postgres, unless it has to be killed.
-        family(process.toHandle()).toList().forEach(BenchedProcess::end);
+        processes().toList().forEach(BenchedProcess::end);
         postgres().forEach(BenchedProcess::end);
         BenchDirectory.remove(directory);
     }

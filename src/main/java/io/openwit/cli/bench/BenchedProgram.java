@@ -4,6 +4,7 @@ import io.openwit.cli.load.KafkaTopicWriter.Content;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -26,6 +27,11 @@ public interface BenchedProgram {
     ///
     /// @param directory empty; for all files of the process
     List<String> prepare(Path directory, Ports ports) throws IOException;
+
+    /// The commands of further processes, whose time and memory count too. They end in this order.
+    default List<List<String>> companions(Path directory, Ports ports) {
+        return List.of();
+    }
 
     /// Where the program counts the rows that it has stored. Empty if it sends them to the sink.
     default Optional<RowCounter> storedRows(Ports ports) {
@@ -61,6 +67,41 @@ public interface BenchedProgram {
             return destination.kind() == BenchDestination.Kind.STORAGE
                     ? Optional.of(new RowCounter(ports.admin(), "openwit_storage_rows_total"))
                     : Optional.empty();
+        }
+    }
+
+    /// A gateway, an ingest node and a storage node. The ingest node is a standalone one, because only that has an
+    /// embedded Postgres. Storage takes the ports, so the gateway can only read Kafka.
+    ///
+    /// @param settings of the gateway
+    record SeparateRoles(String name, Path script, List<String> settings) implements BenchedProgram {
+        @Override
+        public List<String> prepare(Path directory, Ports ports) {
+            return member("gateway", directory.resolveSibling("gateway"), ports, settings);
+        }
+
+        @Override
+        public List<List<String>> companions(Path directory, Ports ports) {
+            String flight = "127.0.0.1:" + ports.grpc();
+            return List.of(
+                    member("standalone", directory, ports, List.of("handoff.flight.endpoint=grpc://" + flight)),
+                    member("storage", directory.resolveSibling("storage"), ports, List.of(
+                            "storage_node.flight.bind_addr=" + flight, "admin.port=" + ports.admin(),
+                            "networking.gossip.listen_addr=127.0.0.1:" + ports.http())));
+        }
+
+        private List<String> member(String role, Path directory, Ports ports, List<String> own) {
+            List<String> all = new ArrayList<>(BenchNode.place(role, directory, new Ports(0, 0, 0, 0)));
+            all.add("networking.gossip.listen_addr=127.0.0.1:0");
+            all.add("networking.gossip.seeds=[127.0.0.1:" + ports.http() + "]");
+            all.addAll(own);
+            return Stream.concat(Stream.of(script.toString(), "run", "--role=" + role),
+                    all.stream().map("--set="::concat)).toList();
+        }
+
+        @Override
+        public Optional<RowCounter> storedRows(Ports ports) {
+            return Optional.of(new RowCounter(ports.admin(), "openwit_storage_rows_total"));
         }
     }
 

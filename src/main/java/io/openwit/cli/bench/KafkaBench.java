@@ -11,6 +11,7 @@ import io.openwit.cli.demo.DelayingRelay;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.load.KafkaTopicWriter;
 import io.openwit.cli.load.KafkaTopicWriter.Content;
+import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.node.KafkaComponent;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -19,13 +20,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
 /// The benchmark of `bench kafka`: OpenWit and other programs read the same topics, in rounds that alternate.
@@ -43,16 +43,17 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
 
     private static final String HEAD = """
             | case | program | CPU time for a row, µs | rows/s | fetches of each byte | peak memory, MiB \
-            | consumer's thread, µs a record |
-            |---|---|---:|---:|---:|---:|---:|
+            | consumer's thread, µs a record | CPU time when warm, µs | next row after a kill, s |
+            |---|---|---:|---:|---:|---:|---:|---:|---:|
             """;
     private static final List<ToDoubleFunction<Sample>> COLUMNS = List.of(
-            Sample::cpuMicros, Sample::rowsPerSecond, Sample::fetches, Sample::residentMib, Sample::consumerMicros);
+            sample -> sample.pass.cpuMicros, sample -> sample.pass.rowsPerSecond, Sample::fetches, Sample::residentMib,
+            sample -> sample.pass.consumerMicros, Sample::warmMicros, Sample::killSeconds);
 
     private final Plan plan;
     private final DelayingRelay relay;
     private final KafkaBrokerProcess broker;
-    private final Set<String> filledTopics = new HashSet<>();
+    private final Map<String, Long> backlogBytes = new HashMap<>();
 
     /// The option `--cases` describes each case.
     public enum Case {
@@ -61,41 +62,59 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
         P200(Content.LINE, 200),
         JAVA(Content.LINE, 12),
         PARQUET(Content.LINE, 12),
+        PARQUET_SPAN(Content.OTLP_SPAN, 12),
+        PARQUET_LOG(Content.OTLP_LOG, 12),
+        PARQUET_POINT(Content.OTLP_POINT, 12),
+        ROLES(Content.LINE, 12),
+        KILL(Content.LINE, 12),
         PACED(Content.LINE, 12),
         BAD(Content.LINE_OR_BAD, 12),
         SPANS(Content.OTLP_SPAN, 12),
+        SPANS500(Content.OTLP_500_SPANS, 12),
+        LOGS500(Content.OTLP_500_LOGS, 12),
         LARGE(Content.OTLP_LOGS, 12),
-        METRICS(Content.OTLP_POINTS, 1, 160),
-        DISTANT(Content.OTLP_LOGS_UNCOMPRESSED, 12, 500),
-        DISTANT_JAVA(Content.OTLP_LOGS_UNCOMPRESSED, 12, 500);
+        METRICS(Content.OTLP_POINTS, 1),
+        DISTANT(Content.OTLP_LOGS_UNCOMPRESSED, 12),
+        DISTANT_JAVA(Content.OTLP_LOGS_UNCOMPRESSED, 12);
 
         private final Content content;
         private final int partitions;
 
-        /// Lets a build that waits a round trip for each record or fetch end in about 20 seconds.
-        private final int maxRecords;
-
         Case(Content content, int partitions) {
-            this(content, partitions, Integer.MAX_VALUE);
-        }
-
-        Case(Content content, int partitions, int maxRecords) {
             this.content = content;
             this.partitions = partitions;
-            this.maxRecords = maxRecords;
+        }
+
+        /// Lets a build that waits a round trip for each record or fetch end in about 20 seconds.
+        int maxRecords() {
+            return this == METRICS ? 160 : isDistant() ? 500 : Integer.MAX_VALUE;
+        }
+
+        /// Where a node puts the rows. A Collector always forwards them with gzip.
+        BenchDestination destination() {
+            return switch (this) {
+                case PARQUET, PARQUET_SPAN, PARQUET_LOG, PARQUET_POINT, ROLES, KILL -> BenchDestination.STORAGE;
+                // With gzip, the output would limit the rate before a distant broker does.
+                case DISTANT, DISTANT_JAVA -> BenchDestination.FLIGHT;
+                default -> BenchDestination.GZIP;
+            };
         }
 
         /// Whether a warm node reads the records while they are written. So few would mostly measure the JVM's start.
-        private boolean isLive() {
+        boolean isLive() {
             return this == PACED || this == METRICS;
         }
 
-        private boolean isDistant() {
+        boolean isDistant() {
             return this == DISTANT || this == DISTANT_JAVA;
         }
 
-        private boolean hasCollector() {
-            return this != JAVA && this != PARQUET && this != METRICS && !isDistant();
+        String client() {
+            return this == JAVA || this == DISTANT_JAVA ? "java" : "librdkafka";
+        }
+
+        boolean hasCollector() {
+            return this != JAVA && this != ROLES && this != METRICS && !isDistant();
         }
 
         String label() {
@@ -106,15 +125,21 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     /// @param rows most rows in a backlog
     /// @param script the script `openwit` of this build
     /// @param against the scripts of other builds
-    public record Plan(
-            List<Case> cases, int rows, int rounds, Path script, List<Path> against, Optional<Path> collector) {}
+    /// @param isAlsoWarm whether a node reads as many records again, while they are written
+    public record Plan(List<Case> cases, int rows, int rounds, Path script, List<Path> against,
+            Optional<Path> collector, boolean isAlsoWarm) {}
 
-    private record Run(Case benchCase, String group, BenchedProgram program) {}
+    private record Run(Case benchCase, String group, BenchedProgram program) {
+        String topic() {
+            return KafkaBench.topic(benchCase, group);
+        }
+    }
+
+    /// @param consumerMicros for a record; NaN for a Collector
+    private record Pass(double cpuMicros, double rowsPerSecond, double consumerMicros) {}
 
     /// @param fetches the bytes that the broker's process wrote, divided by the size of the topic
-    /// @param consumerMicros for a record; NaN for a Collector
-    private record Sample(
-            double cpuMicros, double rowsPerSecond, double fetches, double residentMib, double consumerMicros) {}
+    private record Sample(Pass pass, double fetches, double residentMib, double warmMicros, double killSeconds) {}
 
     /// Starts a broker. It has a second listener, which clients reach through the relay.
     ///
@@ -128,7 +153,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
         try {
             broker = new KafkaBrokerProcess(files, ",DISTANT://127.0.0.1:" + port, ",DISTANT://" + distantAddress(),
                     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,DISTANT:PLAINTEXT\n"
-                            + brokerSettings);
+                            + "log.retention.check.interval.ms=5000\nlog.segment.bytes=16777216\n" + brokerSettings);
         } catch (IOException | InterruptedException e) {
             relay.close();
             throw e;
@@ -150,8 +175,8 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
                     Sample sample = measure(run);
                     samplesByProgram.computeIfAbsent(run.program.name(), _ -> new ArrayList<>()).add(sample);
                     progress(format("round %d of %d, %s, %s: %s us a row, %s rows/s", round, plan.rounds,
-                            run.program.name(), benchCase.label(), number(sample.cpuMicros),
-                            number(sample.rowsPerSecond)));
+                            run.program.name(), benchCase.label(), number(sample.pass.cpuMicros),
+                            number(sample.pass.rowsPerSecond)));
                 }
             }
             samplesByProgram.forEach((program, samples) -> out.print(medians(benchCase, program, samples)));
@@ -175,22 +200,19 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     }
 
     private Run nodeRun(Case benchCase, String group, String name, Path script) {
-        boolean isJava = benchCase == Case.JAVA || benchCase == Case.DISTANT_JAVA;
         List<String> settings = new ArrayList<>(List.of(
                 "ingestion.sources.kafka.enabled=true",
                 "ingestion.kafka.brokers=" + (benchCase.isDistant() ? distantAddress() : broker.address()),
                 "ingestion.kafka.group_id=" + group,
-                "ingestion.kafka.client=" + (isJava ? "java" : "librdkafka"),
-                format("ingestion.kafka.topics=[{pattern: %s, signal: %s, format: %s}]", topic(benchCase, group),
-                        benchCase.content.signal().label(), benchCase.content.isOtlp() ? "otlp_proto" : "ndjson")));
+                "ingestion.kafka.client=" + benchCase.client(),
+                "ingestion.kafka.topics=[" + benchCase.content.asSource(topic(benchCase, group)) + "]"));
         if (benchCase == Case.METRICS) {
             Path copy = directory.resolve(group + "-copy").toAbsolutePath().normalize();
             settings.add("processing.wal.copy.url=file://" + copy);
         }
-        // With gzip, the output would limit the rate before a distant broker does.
-        BenchDestination destination = benchCase == Case.PARQUET ? BenchDestination.STORAGE
-                : benchCase.isDistant() ? BenchDestination.FLIGHT : BenchDestination.GZIP;
-        return new Run(benchCase, group, new BenchedProgram.OpenWit(name, script, destination, settings));
+        return new Run(benchCase, group, benchCase == Case.ROLES
+                ? new BenchedProgram.SeparateRoles(name, script, settings)
+                : new BenchedProgram.OpenWit(name, script, benchCase.destination(), settings));
     }
 
     /// Cases with the same backlog share a topic. Each live run needs an empty one.
@@ -199,77 +221,105 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     }
 
     private Sample measure(Run run) throws CommandException, IOException, InterruptedException {
-        Content content = run.benchCase.content;
-        String topic = topic(run.benchCase, run.group);
-        boolean isPaced = run.benchCase == Case.PACED;
-        long records = isPaced
+        Case benchCase = run.benchCase;
+        long records = benchCase == Case.PACED
                 ? PACED_RECORDS_PER_SECOND * time.toSeconds()
-                : Math.min(run.benchCase.maxRecords, Math.ceilDiv(plan.rows, content.rowsPerRecord()));
-        long rows = content.validRowsIn(records);
-        boolean isLive = run.benchCase.isLive();
-        fillOnce(topic, run.benchCase, isLive ? 0 : records);
+                : Math.min(benchCase.maxRecords(), Math.ceilDiv(plan.rows, benchCase.content.rowsPerRecord()));
+        long topicBytes = fillOnce(run, benchCase.isLive() ? 0 : records);
         long bytesBefore = LinuxProcessStats.outputBytes(broker.process());
         try (DiscardingFlightServer sink = new DiscardingFlightServer();
                 BenchedProcess process = new BenchedProcess(run.program, directory.resolve(run.group), sink.port())) {
             while (!broker.hasAssigned(run.group)) {
                 process.pauseDuringStart("did not join its consumer group");
             }
-            long warmRecords = !isLive ? 0 : isPaced ? records : records / 4;
-            long warmRows = content.validRowsIn(warmRecords);
+            if (benchCase.isLive()) {
+                read(run, process, sink, benchCase == Case.PACED ? records : records / 4, true);
+            }
+            Pass pass = read(run, process, sink, records, benchCase.isLive());
+            double bytes = LinuxProcessStats.outputBytes(broker.process()) - bytesBefore;
+            // During a live run, the broker also writes each byte to its own log.
+            double fetches = benchCase.isLive() ? bytes / broker.sizeBytes(run.topic()) - 1 : bytes / topicBytes;
+            double residentMib = process.peakResidentBytes() / (double) (1 << 20);
+            double warmMicros = Double.NaN;
+            if (plan.isAlsoWarm && !benchCase.isLive() && !(run.program instanceof BenchedProgram.KafkaCollector)) {
+                // The new records are the backlog of the next run.
+                broker.deleteRecords(run.topic());
+                warmMicros = read(run, process, sink, records, true).cpuMicros;
+            }
+            return new Sample(pass, fetches, residentMib, warmMicros,
+                    benchCase == Case.KILL ? secondsAfterKill(run, process, sink, records) : Double.NaN);
+        }
+    }
+
+    /// @param isLive whether the records are written meanwhile. Otherwise they are the backlog of a new process
+    private Pass read(Run run, BenchedProcess process, DiscardingFlightServer sink, long records, boolean isLive)
+            throws CommandException, IOException, InterruptedException {
+        long rows = run.benchCase.content.validRowsIn(records);
+        long rowsBefore = isLive ? process.arrivedRows(sink::rows) : 0;
+        long cpuBefore = process.cpuTime().nanos();
+        long began = System.nanoTime();
+        try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_POLL)) {
             if (isLive) {
-                writeLive(topic, run.benchCase, warmRecords);
-                process.awaitCount(sink::rows, warmRows, POLL_INTERVAL, STALL_LIMIT);
+                write(run, records);
             }
-            long cpuBefore = (isLive ? process.awaitRest() : process.cpuTime()).nanos();
-            long began = System.nanoTime();
-            try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_POLL)) {
-                if (isLive) {
-                    writeLive(topic, run.benchCase, records);
-                }
-                process.awaitCount(() -> process.arrivedRows(sink::rows) - warmRows, rows,
-                        run.benchCase == Case.PARQUET ? RARE_POLL : POLL_INTERVAL, STALL_LIMIT);
-                long nanos = System.nanoTime() - began;
-                long cpuNanos = process.awaitRest().nanos() - cpuBefore;
-                long arrived = process.arrivedRows(sink::rows) - warmRows;
-                if (arrived != rows) {
-                    throw process.failure(format("delivered %,d rows instead of %,d in the case %s", arrived, rows,
-                            run.benchCase.label()));
-                }
-                double bytes = LinuxProcessStats.outputBytes(broker.process()) - bytesBefore;
-                // During a live run, the broker also writes each byte to its own log.
-                double fetches = bytes / broker.sizeBytes(topic) - (isLive ? 1 : 0);
-                return new Sample(cpuNanos / 1e3 / rows, rows * 1e9 / nanos, fetches,
-                        process.peakResidentBytes() / (double) (1 << 20),
-                        threads.microsPerRow(records).getOrDefault(KafkaComponent.LOOP, Double.NaN));
+            process.awaitCount(() -> process.arrivedRows(sink::rows) - rowsBefore, rows,
+                    process.stores() ? RARE_POLL : POLL_INTERVAL, STALL_LIMIT);
+            long nanos = System.nanoTime() - began;
+            long cpuNanos = process.awaitRest().nanos() - cpuBefore;
+            long arrived = process.arrivedRows(sink::rows) - rowsBefore;
+            if (arrived != rows) {
+                throw process.failure(format("delivered %,d rows instead of %,d in the case %s", arrived, rows,
+                        run.benchCase.label()));
             }
+            return new Pass(cpuNanos / 1e3 / rows, rows * 1e9 / nanos,
+                    threads.microsPerRow(records).getOrDefault(KafkaComponent.LOOP, Double.NaN));
         }
     }
 
-    private void fillOnce(String topic, Case benchCase, long records) throws IOException, InterruptedException {
-        if (filledTopics.add(topic)) {
-            progress("preparing the topic for " + benchCase.label());
-            broker.create(topic, benchCase.partitions);
-            try (KafkaTopicWriter writer = writer(topic, benchCase.content)) {
-                writer.writeUpTo(records);
-            }
+    /// The time from the start of a killed process until it has delivered a row of a new backlog.
+    private double secondsAfterKill(Run run, BenchedProcess process, DiscardingFlightServer sink, long records)
+            throws CommandException, IOException, InterruptedException {
+        process.kill();
+        broker.deleteRecords(run.topic());
+        write(run, records);
+        long rowsBefore = sink.rows();
+        long began = System.nanoTime();
+        process.startAgain();
+        if (process.stores()) {
+            process.awaitPort(Protocol.HTTP);
         }
+        while (process.arrivedRows(sink::rows) == rowsBefore) {
+            process.pauseDuringStart("did not read on after the kill");
+            Thread.sleep(RARE_POLL);
+        }
+        return (System.nanoTime() - began) / 1e9;
     }
 
-    private void writeLive(String topic, Case benchCase, long records) throws IOException, InterruptedException {
-        try (KafkaTopicWriter writer = writer(topic, benchCase.content)) {
+    /// @return the size of the backlog in bytes
+    private long fillOnce(Run run, long records) throws IOException, InterruptedException {
+        if (backlogBytes.get(run.topic()) instanceof Long bytes) {
+            return bytes;
+        }
+        progress("preparing the topic for " + run.benchCase.label());
+        broker.create(run.topic(), run.benchCase.partitions);
+        write(run, records);
+        long bytes = broker.sizeBytes(run.topic());
+        backlogBytes.put(run.topic(), bytes);
+        return bytes;
+    }
+
+    private void write(Run run, long records) throws IOException, InterruptedException {
+        Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
+        try (var writer = new KafkaTopicWriter(broker.address(), run.topic(), run.benchCase.content, now)) {
             long began = System.nanoTime();
             long due = 0;
             while (due < records) {
                 Thread.sleep(POLL_INTERVAL);
                 due = Math.min(records, (System.nanoTime() - began) * PACED_RECORDS_PER_SECOND / 1_000_000_000);
-                due = benchCase == Case.PACED ? due : records;
+                due = run.benchCase == Case.PACED ? due : records;
                 writer.writeUpTo(due);
             }
         }
-    }
-
-    private KafkaTopicWriter writer(String topic, Content content) {
-        return new KafkaTopicWriter(broker.address(), topic, content, Instant.ofEpochMilli(System.currentTimeMillis()));
     }
 
     private static String medians(Case benchCase, String program, List<Sample> samples) {

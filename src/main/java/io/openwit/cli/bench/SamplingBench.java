@@ -102,7 +102,8 @@ public final class SamplingBench extends DiskWritingBench {
                 if (spans < 0.9 * SPANS_PER_SECOND * time.toSeconds()) {
                     progress(format("  it has taken only %,d spans a second", spans / time.toSeconds()));
                 }
-                process.killAndStart();
+                process.kill();
+                process.startAgain();
                 process.awaitPort(Protocol.HTTP);
                 Thread.sleep(SETTLING);
                 load.stop();

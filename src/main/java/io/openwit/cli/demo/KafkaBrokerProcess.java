@@ -25,6 +25,7 @@ import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.KafkaFuture;
@@ -172,6 +173,12 @@ public class KafkaBrokerProcess implements AutoCloseable {
     public void create(String topic, int partitionCount) throws IOException, InterruptedException {
         answer(admin.createTopics(List.of(new NewTopic(topic, partitionCount, (short) 1))).all());
         IntStream.range(0, partitionCount).forEach(number -> partitions.add(new TopicPartition(topic, number)));
+    }
+
+    /// Deletes all records that a topic has so far.
+    public void deleteRecords(String topic) throws IOException, InterruptedException {
+        answer(admin.deleteRecords(partitions.stream().filter(partition -> partition.topic().equals(topic))
+                .collect(toMap(partition -> partition, _ -> RecordsToDelete.beforeOffset(-1)))).all());
     }
 
     /// The size of a topic's compressed batches.

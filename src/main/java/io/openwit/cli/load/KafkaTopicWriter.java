@@ -41,30 +41,44 @@ public final class KafkaTopicWriter implements AutoCloseable {
     /// What each record holds.
     public enum Content {
         /// A JSON line of about 350 bytes. Services and hosts alternate from line to line.
-        LINE,
+        LINE(Signal.LOGS, 1),
         /// The same line, but one in 100 is cut off.
-        LINE_OR_BAD,
-        OTLP_SPAN,
-        OTLP_LOGS,
+        LINE_OR_BAD(Signal.LOGS, 1),
+        OTLP_SPAN(Signal.TRACES, 1),
+        OTLP_LOG(Signal.LOGS, 1),
+        OTLP_POINT(Signal.METRICS, 1),
+        OTLP_500_SPANS(Signal.TRACES, 500),
+        OTLP_500_LOGS(Signal.LOGS, 500),
+        OTLP_LOGS(Signal.LOGS, 1_000),
         /// The same logs, in batches without compression.
-        OTLP_LOGS_UNCOMPRESSED,
+        OTLP_LOGS_UNCOMPRESSED(Signal.LOGS, 1_000),
         /// About 74 kB of metric points.
-        OTLP_POINTS;
+        OTLP_POINTS(Signal.METRICS, 230);
+
+        private final Signal signal;
+        private final int rowsPerRecord;
+
+        Content(Signal signal, int rowsPerRecord) {
+            this.signal = signal;
+            this.rowsPerRecord = rowsPerRecord;
+        }
 
         public boolean isOtlp() {
             return this != LINE && this != LINE_OR_BAD;
         }
 
         public Signal signal() {
-            return this == OTLP_SPAN ? Signal.TRACES : this == OTLP_POINTS ? Signal.METRICS : Signal.LOGS;
+            return signal;
         }
 
         public int rowsPerRecord() {
-            return switch (this) {
-                case LINE, LINE_OR_BAD, OTLP_SPAN -> 1;
-                case OTLP_LOGS, OTLP_LOGS_UNCOMPRESSED -> 1_000;
-                case OTLP_POINTS -> 230;
-            };
+            return rowsPerRecord;
+        }
+
+        /// The entry of `ingestion.kafka.topics` that reads such a topic.
+        public String asSource(String topic) {
+            return "{pattern: %s, signal: %s, format: %s}"
+                    .formatted(topic, signal.label(), isOtlp() ? "otlp_proto" : "ndjson");
         }
 
         public long validRowsIn(long records) {

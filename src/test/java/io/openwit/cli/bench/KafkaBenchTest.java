@@ -1,11 +1,14 @@
 package io.openwit.cli.bench;
 
+import static io.openwit.cli.bench.KafkaBench.Case.BAD;
+import static io.openwit.cli.bench.KafkaBench.Case.DISTANT_JAVA;
+import static io.openwit.cli.bench.KafkaBench.Case.METRICS;
+import static io.openwit.cli.bench.KafkaBench.Case.P1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.process.ExitCode;
 import io.openwit.cli.bench.DiskWritingBench.Setup;
-import io.openwit.cli.bench.KafkaBench.Case;
 import io.openwit.cli.bench.KafkaBench.Plan;
 import io.openwit.cli.demo.DelayingRelay;
 import io.openwit.container.BuiltPackage;
@@ -36,8 +39,8 @@ class KafkaBenchTest {
     @Test
     @Tag(Effort.WIDE)
     void eachCaseGetsItsFiguresUntilANodeDeliversAWrongNumberOfRows() throws Exception {
-        Plan plan = new Plan(List.of(Case.P1, Case.METRICS, Case.DISTANT_JAVA, Case.BAD), 1_000, 1,
-                nodeThatAcceptsBadLines(), List.of(), Optional.empty());
+        Plan plan = new Plan(List.of(P1, METRICS, DISTANT_JAVA, BAD), 1_000, 1,
+                nodeThatAcceptsBadLines(), List.of(), Optional.empty(), true);
         StringWriter table = new StringWriter();
 
         try (BenchDirectory files = BenchDirectory.below(directory);
@@ -46,7 +49,9 @@ class KafkaBenchTest {
                     .hasMessageStartingWith("OpenWit delivered 1,000 rows instead of 990 in the case bad");
         }
         for (String label : List.of("p1", "metrics", "distant_java")) {
-            assertThat(table.toString()).containsPattern("`" + label + "` \\| OpenWit( \\| [0-9][0-9,.]+){5} \\|\n");
+            int figures = label.equals("metrics") ? 5 : 6;
+            assertThat(table.toString())
+                    .containsPattern("`" + label + "` \\| OpenWit( \\| [0-9][0-9,.]+){" + figures + "}[ |]+\n");
         }
     }
 
