@@ -9,6 +9,7 @@ import io.openwit.cli.bench.DiscardingFlightServer;
 import io.openwit.cli.demo.DemoLoadStarter;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.cli.load.KafkaTopicWriter;
+import io.openwit.cli.load.KafkaTopicWriter.Content;
 import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
@@ -19,7 +20,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
@@ -56,9 +59,12 @@ final class AotTrainingRun {
 
     private static final List<Round> TO_CLUSTER = List.of(new Round(100, 150, 2, options -> options));
 
-    private static final String TOPIC = "lines";
-    private static final int PARTITIONS = 12;
-    private static final int RECORDS = 60_000;
+    /// Each has a topic with this many rows.
+    private static final Map<Content, Integer> KAFKA_ROWS = Map.of(
+            Content.LINE, 40_000, Content.OTLP_SPAN, 20_000, Content.OTLP_LOG, 5_000, Content.OTLP_POINT, 5_000,
+            Content.OTLP_500_SPANS, 20_000, Content.OTLP_500_LOGS, 10_000);
+
+    private static final int PARTITIONS = 2;
 
     /// @param requests for each source
     private record Round(int rowsPerRequest, int requests, int connections, UnaryOperator<LoadOptions> more) {}
@@ -139,21 +145,28 @@ final class AotTrainingRun {
 
     private static void readKafka(Path directory, KafkaBrokerProcess broker)
             throws CommandException, ConfigException, IOException, InterruptedException {
+        List<String> topics = new ArrayList<>();
+        Instant start = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        for (Map.Entry<Content, Integer> topic : KAFKA_ROWS.entrySet()) {
+            Content content = topic.getKey();
+            broker.create(content.name(), PARTITIONS);
+            try (var writer = new KafkaTopicWriter(broker.address(), content.name(), content, start)) {
+                writer.writeUpTo(topic.getValue() / content.rowsPerRecord());
+            }
+            topics.add(content.asSource(content.name()));
+            start = start.plusSeconds(1);
+        }
+        long rows = KAFKA_ROWS.values().stream().mapToLong(Integer::longValue).sum();
         try (DiscardingFlightServer endpoint = new DiscardingFlightServer();
                 BenchNode node = node(directory.resolve("flight"),
                         DiscardingFlightServer.asStorage(endpoint.port()),
                         DiscardingFlightServer.asOutput(endpoint.port()),
                         "ingestion.sources.kafka.enabled=true",
                         "ingestion.kafka.brokers=" + broker.address(),
-                        "ingestion.kafka.topics=[{pattern: " + TOPIC + ", format: ndjson}]")) {
-            broker.create(TOPIC, PARTITIONS);
-            Instant start = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-            try (var writer = new KafkaTopicWriter(broker.address(), TOPIC, KafkaTopicWriter.Content.LINE, start)) {
-                writer.writeUpTo(RECORDS);
-            }
+                        "ingestion.kafka.topics=" + topics)) {
             node.runtime().start();
             // Each row arrives twice: for storage, and for the output.
-            if (!BenchNode.await(() -> endpoint.rows() >= 2L * RECORDS, ROUND_LIMIT)) {
+            if (!BenchNode.await(() -> endpoint.rows() >= 2 * rows, ROUND_LIMIT)) {
                 throw CommandException.failed("the node of the training did not read its Kafka topic");
             }
         }
