@@ -385,7 +385,7 @@ final class BenchCommand extends Subcommand {
         private List<Path> against = List.of();
 
         @Option(names = "--warm",
-                description = "After its backlog, each node reads as many records again, while they are written.")
+                description = "Each node reads a second backlog, which gives its CPU time when warm.")
         private boolean isAlsoWarm;
 
         Kafka() {

@@ -41,6 +41,16 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     /// For the threads' times and the page of metrics, which are costly to read.
     private static final Duration RARE_POLL = Duration.ofMillis(250);
 
+    /// Deleted backlogs leave the disk soon, and one broker is enough for a transaction.
+    private static final String BROKER_SETTINGS = """
+            listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,DISTANT:PLAINTEXT
+            log.retention.check.interval.ms=5000
+            log.segment.bytes=16777216
+            transaction.state.log.replication.factor=1
+            transaction.state.log.min.isr=1
+            transaction.state.log.num.partitions=1
+            """;
+
     private static final String HEAD = """
             | case | program | CPU time for a row, µs | rows/s | fetches of each byte | peak memory, MiB \
             | consumer's thread, µs a record | CPU time when warm, µs | next row after a kill, s |
@@ -125,7 +135,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     /// @param rows most rows in a backlog
     /// @param script the script `openwit` of this build
     /// @param against the scripts of other builds
-    /// @param isAlsoWarm whether a node reads as many records again, while they are written
+    /// @param isAlsoWarm whether a node reads a second backlog
     public record Plan(List<Case> cases, int rows, int rounds, Path script, List<Path> against,
             Optional<Path> collector, boolean isAlsoWarm) {}
 
@@ -152,8 +162,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
         relay = new DelayingRelay(port, DISTANT_ROUND_TRIP);
         try {
             broker = new KafkaBrokerProcess(files, ",DISTANT://127.0.0.1:" + port, ",DISTANT://" + distantAddress(),
-                    "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,DISTANT:PLAINTEXT\n"
-                            + "log.retention.check.interval.ms=5000\nlog.segment.bytes=16777216\n" + brokerSettings);
+                    BROKER_SETTINGS + brokerSettings);
         } catch (IOException | InterruptedException e) {
             relay.close();
             throw e;
@@ -232,34 +241,34 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
             while (!broker.hasAssigned(run.group)) {
                 process.pauseDuringStart("did not join its consumer group");
             }
+            long warmRecords = !benchCase.isLive() ? 0 : benchCase == Case.PACED ? records : records / 4;
             if (benchCase.isLive()) {
-                read(run, process, sink, benchCase == Case.PACED ? records : records / 4, true);
+                read(run, process, sink, 0, warmRecords);
             }
-            Pass pass = read(run, process, sink, records, benchCase.isLive());
+            Pass pass = read(run, process, sink, warmRecords, records);
             double bytes = LinuxProcessStats.outputBytes(broker.process()) - bytesBefore;
             // During a live run, the broker also writes each byte to its own log.
             double fetches = benchCase.isLive() ? bytes / broker.sizeBytes(run.topic()) - 1 : bytes / topicBytes;
             double residentMib = process.peakResidentBytes() / (double) (1 << 20);
             double warmMicros = Double.NaN;
             if (plan.isAlsoWarm && !benchCase.isLive() && !(run.program instanceof BenchedProgram.KafkaCollector)) {
-                // The new records are the backlog of the next run.
-                broker.deleteRecords(run.topic());
-                warmMicros = read(run, process, sink, records, true).cpuMicros;
+                replaceBacklog(run, records);
+                warmMicros = read(run, process, sink, records, records).cpuMicros;
             }
             return new Sample(pass, fetches, residentMib, warmMicros,
                     benchCase == Case.KILL ? secondsAfterKill(run, process, sink, records) : Double.NaN);
         }
     }
 
-    /// @param isLive whether the records are written meanwhile. Otherwise they are the backlog of a new process
-    private Pass read(Run run, BenchedProcess process, DiscardingFlightServer sink, long records, boolean isLive)
+    /// @param before the records that the process has read already
+    private Pass read(Run run, BenchedProcess process, DiscardingFlightServer sink, long before, long records)
             throws CommandException, IOException, InterruptedException {
         long rows = run.benchCase.content.validRowsIn(records);
-        long rowsBefore = isLive ? process.arrivedRows(sink::rows) : 0;
+        long rowsBefore = run.benchCase.content.validRowsIn(before);
         long cpuBefore = process.cpuTime().nanos();
         long began = System.nanoTime();
         try (ThreadCpuSampler threads = new ThreadCpuSampler(process::threads, RARE_POLL)) {
-            if (isLive) {
+            if (run.benchCase.isLive()) {
                 write(run, records);
             }
             process.awaitCount(() -> process.arrivedRows(sink::rows) - rowsBefore, rows,
@@ -280,8 +289,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     private double secondsAfterKill(Run run, BenchedProcess process, DiscardingFlightServer sink, long records)
             throws CommandException, IOException, InterruptedException {
         process.kill();
-        broker.deleteRecords(run.topic());
-        write(run, records);
+        replaceBacklog(run, records);
         long rowsBefore = sink.rows();
         long began = System.nanoTime();
         process.startAgain();
@@ -293,6 +301,12 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
             Thread.sleep(RARE_POLL);
         }
         return (System.nanoTime() - began) / 1e9;
+    }
+
+    /// The new records are also the backlog of the next run.
+    private void replaceBacklog(Run run, long records) throws IOException, InterruptedException {
+        broker.deleteRecords(run.topic());
+        KafkaTopicWriter.writeAtOnce(broker.address(), run.topic(), run.benchCase.content, now(), records);
     }
 
     /// @return the size of the backlog in bytes
@@ -309,8 +323,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     }
 
     private void write(Run run, long records) throws IOException, InterruptedException {
-        Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
-        try (var writer = new KafkaTopicWriter(broker.address(), run.topic(), run.benchCase.content, now)) {
+        try (var writer = new KafkaTopicWriter(broker.address(), run.topic(), run.benchCase.content, now())) {
             long began = System.nanoTime();
             long due = 0;
             while (due < records) {
@@ -320,6 +333,10 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
                 writer.writeUpTo(due);
             }
         }
+    }
+
+    private static Instant now() {
+        return Instant.ofEpochMilli(System.currentTimeMillis());
     }
 
     private static String medians(Case benchCase, String program, List<Sample> samples) {

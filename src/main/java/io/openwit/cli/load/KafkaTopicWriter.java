@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
@@ -88,18 +89,36 @@ public final class KafkaTopicWriter implements AutoCloseable {
 
     /// @param start the time of the first row
     public KafkaTopicWriter(String broker, String topic, Content content, Instant start) {
+        this(broker, topic, content, start, Map.of());
+    }
+
+    private KafkaTopicWriter(String broker, String topic, Content content, Instant start, Map<String, Object> more) {
         this.topic = topic;
         this.content = content;
         this.start = start;
         otlp = new OtlpGenerator("bench", 1, Duration.between(Instant.EPOCH, start).toNanos(), NANOS_PER_ROW);
-        Map<String, Object> properties = Map.of(
+        Map<String, Object> properties = new HashMap<>(more);
+        properties.putAll(Map.of(
                 "bootstrap.servers", broker,
                 "compression.type", content == Content.OTLP_LOGS_UNCOMPRESSED ? "none" : "lz4",
                 "batch.size", 64 << 10,
                 "linger.ms", 100,
                 // A new partition may refuse the first batch, and the second batch must not overtake it.
-                "max.in.flight.requests.per.connection", 1);
+                "max.in.flight.requests.per.connection", 1));
         producer = new KafkaProducer<>(properties, new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
+    /// Writes records in one transaction, so that a running node finds them as a backlog.
+    public static void writeAtOnce(String broker, String topic, Content content, Instant start, long records)
+            throws IOException {
+        // The timeout is the longest that a broker allows by default.
+        Map<String, Object> transaction = Map.of("transactional.id", topic, "transaction.timeout.ms", 900_000);
+        try (var writer = new KafkaTopicWriter(broker, topic, content, start, transaction)) {
+            writer.producer.initTransactions();
+            writer.producer.beginTransaction();
+            writer.writeUpTo(records);
+            writer.producer.commitTransaction();
+        }
     }
 
     /// Writes further records, and returns when the broker has this many in all.
