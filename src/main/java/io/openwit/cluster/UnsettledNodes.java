@@ -14,6 +14,7 @@ import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -133,7 +134,9 @@ final class UnsettledNodes {
         batch.routingHashes().forEach(hash -> holders.addAll(known.all.possibleNodes(tenant, hash, isSettled)));
         for (String owner : holders.stream().filter(isSettled.negate()).toList()) {
             long hash = RoutingTable.standInHash(owner, batch.header().signal().ordinal());
-            holders.addAll(known.all.possibleNodes(tenant, hash, isSettled));
+            List<String> first = known.all.possibleNodes(tenant, hash, isSettled);
+            // A stand-in can fail under its sudden load, and the retry can arrive before the gossip of that.
+            holders.addAll(known.all.possibleNodes(tenant, hash, isSettled.and(node -> !first.contains(node))));
         }
         if (!holders.contains(to.value())) {
             // The batch was routed before the last step, or its node has failed since.

@@ -33,8 +33,10 @@ class UnsettledNodesTest {
     private static final Batch BATCH = TestBatches.of("a").routedBy(Set.of(RESOURCE));
     private static final List<String> ALL = IntStream.range(0, 30).mapToObj(i -> "n" + i).toList();
     private static final String OWNER = route(RESOURCE);
-    private static final List<String> WITH_DETOURS = List.of(OWNER, route(RESOURCE, OWNER),
-            route(RoutingTable.standInHash(OWNER, BATCH.header().signal().ordinal()), OWNER));
+    private static final long STAND_INS = RoutingTable.standInHash(OWNER, BATCH.header().signal().ordinal());
+    private static final String STAND_IN = route(STAND_INS, OWNER);
+    private static final List<String> WITH_DETOURS =
+            List.of(OWNER, route(RESOURCE, OWNER), STAND_IN, route(STAND_INS, OWNER, STAND_IN));
     private static final RoutingHistory CALM = new RoutingHistory(BigInteger.ZERO, true, 30);
 
     private final ManualClocks clocks = new ManualClocks();
@@ -56,7 +58,7 @@ class UnsettledNodesTest {
     }
 
     @Test
-    void theNextNodeAndTheStandInAreAskedWhileClientsRetryAfterAnotherGatewaysBypass() {
+    void theNextNodeAndTwoStandInsAreAskedWhileClientsRetryAfterAnotherGatewaysBypass() {
         see("g2", true, bypassing(OWNER));
         holders();
         see("g2", true, CALM);
