@@ -339,6 +339,9 @@ final class BenchCommand extends Subcommand {
                 "A record is one JSON line of about 350 bytes, in batches of up to 64 KiB with LZ4. A new process reads"
                         + " each backlog, and forwards the rows with gzip to a sink. The command fails if the sink gets"
                         + " too few or too many rows.",
+                "The cases spans500 and logs500 have that many OTLP rows in a record. parquet_span, parquet_log and"
+                        + " parquet_point have one, and store it. roles is like parquet with a process for each role,"
+                        + " and kill adds a kill and a restart to parquet.",
                 "Time counts from the assignment of the partitions. CPU time and memory include Postgres. Fetched bytes"
                         + " are all that the broker's process writes, apart from the topic itself.",
                 "Needs Linux, librdkafka1 and about 11 GiB of the disk. All cases can take more than an hour. --seconds"
@@ -353,15 +356,12 @@ final class BenchCommand extends Subcommand {
 
         @Option(names = "--cases", paramLabel = "CASE", split = ",",
                 description = "Any of: p1, p12, p200 (that many partitions; the other cases have 12), java (the Java"
-                        + " client), parquet (the node stores the rows), parquet_span, parquet_log, parquet_point (the"
-                        + " same with one OTLP row in a record), roles (like parquet, with a process for each role),"
-                        + " kill (like parquet; then the program is killed and started), paced (5,000 records a second"
-                        + " instead of a backlog), bad (one record in 100 is cut off), spans (one OTLP span in a"
-                        + " record), spans500, logs500 (that many in a record), large"
+                        + " client), parquet (the node stores the rows), paced (5,000 records a second instead of a"
+                        + " backlog), bad (one record in 100 is cut off), spans (one OTLP span in a record), large"
                         + " (1,000 OTLP logs in a record), metrics (one partition gets a burst of records of 74 kB; the"
                         + " WAL has a copy), distant (like large, but uncompressed, at a round trip of 30 ms to"
-                        + " the broker, and handed off over Flight), distant_java (the same with the Java client)."
-                        + " Default: all")
+                        + " the broker, and handed off over Flight), distant_java (the same with the Java client),"
+                        + " and those above. Default: all")
         private List<KafkaBench.Case> cases = List.of(KafkaBench.Case.values());
 
         @Option(names = "--records", paramLabel = "N", defaultValue = "3000000",

@@ -65,7 +65,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
     private final KafkaBrokerProcess broker;
     private final Map<String, Long> backlogBytes = new HashMap<>();
 
-    /// The option `--cases` describes each case.
+    /// The help of the command describes each case.
     public enum Case {
         P1(Content.LINE, 1),
         P12(Content.LINE, 12),
