@@ -182,7 +182,7 @@ public final class KafkaOffsetClaimer {
     /// The node that is to store the batch, `own`, is asked first. So of two gateways that claim at all nodes at the
     /// same time, at least one loses its claim at that node, or sees the rows of the other.
     Optional<Claim> claim(BatchHeader plain, Connection own, KafkaRecordHolders asked, boolean isWithinLimit) {
-        turns.acquireUninterruptibly();
+        clocks.awaitPermit(turns);
         try {
             return claimInTurn(plain, own, olderGateways.isEmpty() ? asked : KafkaRecordHolders.ANY, isWithinLimit);
         } finally {

@@ -1,5 +1,6 @@
 package io.openwit.base.model;
 
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 
 /// The wall clock and the monotonic clock. They are passed in so that a simulation can replace them. Thread-safe.
@@ -19,5 +20,10 @@ public interface Clocks {
     /// Blocks the calling thread for this long by the monotonic clock. May return earlier.
     default void pause(long nanos) {
         LockSupport.parkNanos(this, nanos);
+    }
+
+    /// Blocks the calling thread until it has a permit. A simulation lets its time pass meanwhile.
+    default void awaitPermit(Semaphore permits) {
+        permits.acquireUninterruptibly();
     }
 }

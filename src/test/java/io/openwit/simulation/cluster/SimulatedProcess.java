@@ -6,6 +6,7 @@ import io.openwit.base.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 
 /// One start of a node. It does nothing while it is paused, and nothing after its end.
 final class SimulatedProcess implements Clocks {
@@ -53,6 +54,13 @@ final class SimulatedProcess implements Clocks {
     @Override
     public void pause(long nanos) {
         turns.sleep(nanos);
+    }
+
+    @Override
+    public void awaitPermit(Semaphore permits) {
+        while (!hasEnded && !permits.tryAcquire()) {
+            pause(Duration.ofMillis(5).toNanos());
+        }
     }
 
     boolean runs() {
