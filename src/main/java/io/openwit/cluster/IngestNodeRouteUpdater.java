@@ -142,7 +142,7 @@ public final class IngestNodeRouteUpdater implements Stepper {
     }
 
     /// As in [Member.Health].
-    long reroutedTenants() {
+    public long reroutedTenants() {
         return formerOwners.rerouted().ownSlots();
     }
 

@@ -23,6 +23,7 @@ import io.openwit.follower.FollowerLifecycle;
 import io.openwit.follower.FollowerService;
 import io.openwit.follower.ReportedFollowerPosition;
 import io.openwit.follower.SuspendedFollowerService;
+import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.archive.run.ArchiveService;
 import io.openwit.follower.copy.WalCopyService;
 import io.openwit.follower.deadletter.RecipientDeadLetterService;
@@ -125,7 +126,8 @@ final class FollowerWiring {
                 wiring, disk, node, config.maxBytes(),
                 () -> new ConfiguredOutputs(present.get(), wiring.clocks(), wiring.telemetry()), deadLetters,
                 metadata.database(), liveIngestNodes);
-        Optional<StorageHandoffService> storage = StorageHandoffService.open(wiring, disk, node, target, deadLetters);
+        Optional<StorageHandoffService> storage = StorageHandoffService.open(
+                wiring, disk, node, target, deadLetters, wiring.get(ArchiveSettings.ARCHIVE_ENABLED));
         ArchiveTables index = new ArchiveTables(metadata.database(), node.node(), node.epoch());
         FollowerService archive = ArchiveService.open(wiring, disk, wal, config.maxBytes(), ofArchive, index);
         Optional<WalCopyService> copy = WalCopyService.open(wiring, disk, ofCopy, node, storage, outputs);

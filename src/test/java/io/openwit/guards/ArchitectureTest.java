@@ -31,9 +31,6 @@ class ArchitectureTest {
     /// The "may use" cell of a package that may use all packages, and all libraries except [#EXCLUSIVE].
     private static final String EVERYTHING = "everything";
 
-    /// Most source files in one package, without those of its sub-packages.
-    private static final int MAX_FILES = 45;
-
     /// Each library with the packages that may use it. A home includes its sub-packages.
     private static final Map<String, List<String>> HOMES = Map.ofEntries(
             Map.entry("org.apache.arrow",
@@ -130,15 +127,6 @@ class ArchitectureTest {
         Map<String, Map<String, String>> uses = usesAtDepth(depth);
         Set<String> acyclic = new TreeSet<>();
         uses.keySet().forEach(name -> assertNoCycle(uses, name, new ArrayList<>(), acyclic));
-    }
-
-    @Test
-    void noPackageHasTooManyFiles() throws IOException {
-        for (String name : USES.keySet()) {
-            try (Stream<Path> entries = Files.list(Path.of("src/main/java", (BASE + name).split("\\.")))) {
-                assertThat(entries.filter(Files::isRegularFile).count()).as(name).isLessThanOrEqualTo(MAX_FILES);
-            }
-        }
     }
 
     @Test

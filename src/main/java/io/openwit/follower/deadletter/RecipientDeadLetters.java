@@ -12,7 +12,6 @@ import io.openwit.follower.handoff.Handoff;
 import io.openwit.follower.handoff.HandoffConfig;
 import io.openwit.follower.handoff.Resender;
 import io.openwit.follower.handoff.flight.FlightResender;
-import io.openwit.follower.handoff.otlp.OtlpResender;
 import io.openwit.follower.handoff.select.OutputRowSelection;
 import io.openwit.follower.metastore.DeadLetteredBatch;
 import io.openwit.follower.resend.HidingResender;
@@ -52,7 +51,7 @@ public final class RecipientDeadLetters {
     /// Held while dead letters are sent, by an operator or without one.
     private final Semaphore sending = new Semaphore(1, true);
 
-    private volatile @Nullable OtlpResender running;
+    private volatile Resender.@Nullable Abortable running;
     private volatile PresentRules rules = () -> new StoredRowRules((_, _) -> RowRules.NONE);
 
     /// Gives the rules in force.
@@ -179,7 +178,7 @@ public final class RecipientDeadLetters {
 
     private List<String> send(RedriveTarget.Otlp otlp, List<BatchDeadLetter> chosen) throws InterruptedException {
         List<String> reasons = new ArrayList<>();
-        try (OtlpResender delivery = otlp.resenders().apply(PATIENCE)) {
+        try (Resender.Abortable delivery = otlp.resenders().apply(PATIENCE)) {
             running = delivery;
             if (isStopped) {
                 delivery.abort();
@@ -212,7 +211,7 @@ public final class RecipientDeadLetters {
     public void stop(Duration limit) {
         isStopped = true;
         timed.ifPresent(TimedRedrive::stop);
-        OtlpResender delivery = running;
+        Resender.Abortable delivery = running;
         if (delivery == null) {
             return;
         }

@@ -2,7 +2,7 @@ package io.openwit.follower.deadletter;
 
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.otlp.OtlpResender;
+import io.openwit.follower.handoff.Resender;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -23,7 +23,7 @@ public sealed interface RedriveTarget {
     /// To an OTLP backend, and only when an operator asks.
     ///
     /// @param resenders opens a connection that waits for a failing backend as long as it is told
-    record Otlp(Function<Duration, OtlpResender> resenders) implements RedriveTarget {}
+    record Otlp(Function<Duration, ? extends Resender.Abortable> resenders) implements RedriveTarget {}
 
     /// The dead letters are kept, but cannot be sent.
     ///

@@ -35,6 +35,15 @@ public interface Resender extends AutoCloseable {
         record Unfinished(BatchToResend batch, BitSet taken, BitSet undelivered) implements Answer {}
     }
 
+    /// A resender whose work another thread can end.
+    interface Abortable extends Resender {
+        /// Names the recipient in messages.
+        String endpoint();
+
+        /// Lets the owner's thread fail with an [IOException] at its next wait. Thread-safe.
+        void abort();
+    }
+
     /// Gets at most one answer for each batch.
     interface Listener {
         /// @throws IOException the listener has failed; nothing more is sent

@@ -152,7 +152,7 @@ public final class BatchTables implements MetastoreTables {
     /// Refuses the transaction if the node has started again, and keeps a later start from writing until it ends.
     ///
     /// @throws SupersededNodeException a later start of the node has written already
-    static void refuseStale(Connection connection, NodeId node, long epoch)
+    public static void refuseStale(Connection connection, NodeId node, long epoch)
             throws SQLException, SupersededNodeException {
         SqlWithParameters latest = SqlWithParameters.of(connection,
                 "select epoch from openwit_logs where node = ? for share", node.value());

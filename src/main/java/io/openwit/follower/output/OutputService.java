@@ -103,7 +103,7 @@ public final class OutputService extends RecipientDeliveryService {
     }
 
     @Override
-    List<Handoff> allHandoffs() {
+    protected List<Handoff> allHandoffs() {
         return outputs.running().stream().map(output -> output.handoff).toList();
     }
 

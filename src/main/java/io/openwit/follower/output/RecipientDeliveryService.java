@@ -11,16 +11,15 @@ import java.util.List;
 import java.util.Optional;
 
 /// What storage and the outputs share: each recipient has a [Handoff], with a cursor and a thread of its own.
-public abstract sealed class RecipientDeliveryService implements FollowerService
-        permits StorageHandoffService, OutputService {
-    final Wiring wiring;
+public abstract class RecipientDeliveryService implements FollowerService {
+    protected final Wiring wiring;
 
-    RecipientDeliveryService(Wiring wiring) {
+    protected RecipientDeliveryService(Wiring wiring) {
         this.wiring = wiring;
     }
 
     /// Thread-safe.
-    abstract List<Handoff> allHandoffs();
+    protected abstract List<Handoff> allHandoffs();
 
     @Override
     public List<FollowerCursor> cursors() {

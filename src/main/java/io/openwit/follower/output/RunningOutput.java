@@ -49,8 +49,10 @@ import io.openwit.wal.ingest.IngestNode;
 import io.openwit.wire.flight.SenderEpochAnnouncement;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -123,11 +125,12 @@ final class RunningOutput {
             case OutputConfig.Backend.Otlp(OtlpBackendConfig endpoint) -> {
                 Supplier<OtlpBackendConfig> current = () -> prepared.current(endpoint);
                 Supplier<OtlpClient> clients = () -> BackendClient.following(current, prepared.tls, wiring.clocks());
-                RedriveTarget.Otlp route = new RedriveTarget.Otlp(patience -> new OtlpResender(
+                Function<Duration, OtlpResender> resenders = patience -> new OtlpResender(
                         current.get(), clients.get(), patience, wiring.clocks(), wiring.random())
-                        .countingFor(recipient));
+                        .countingFor(recipient);
+                RedriveTarget route = new RedriveTarget.Otlp(resenders);
                 refused = context.deadLetters.open(name(), follower, directory.letters(), route, config.selection());
-                connector = () -> route.resenders().apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
+                connector = () -> resenders.apply(OtlpResender.PATIENCE).countingRejectedAsRefused();
                 HandoffDeliveryContext<OtlpDelivery> delivery = deliveryContext();
                 OutputProgressFile progress = new OutputProgressFile(context.disk, directory.progress());
                 handoff = new Handoff(

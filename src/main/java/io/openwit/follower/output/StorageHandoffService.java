@@ -9,7 +9,6 @@ import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.follower.FollowerDescription;
 import io.openwit.follower.ReportedFollowerPosition;
-import io.openwit.follower.archive.ArchiveSettings;
 import io.openwit.follower.deadletter.RecipientDeadLetterService;
 import io.openwit.follower.deadletter.RecipientDeadLetters;
 import io.openwit.follower.deadletter.RedriveTarget;
@@ -79,19 +78,17 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     /// Opens the followers. Nothing is sent before [#takeOver].
     ///
     /// @return empty with `handoff.enabled: false`
-    public static Optional<StorageHandoffService> open(
-            Wiring wiring, Disk disk, IngestNode node, Target target, RecipientDeadLetterService dead)
-            throws IOException {
+    public static Optional<StorageHandoffService> open(Wiring wiring, Disk disk, IngestNode node, Target target,
+            RecipientDeadLetterService dead, boolean hasArchive) throws IOException {
         if (!wiring.get(HandoffSettings.HANDOFF_ENABLED)) {
             dead.openWithoutStorage();
             return Optional.empty();
         }
-        return Optional.of(new StorageHandoffService(wiring, disk, node, target, dead));
+        return Optional.of(new StorageHandoffService(wiring, disk, node, target, dead, hasArchive));
     }
 
     private StorageHandoffService(Wiring wiring, Disk disk, IngestNode node, Target target,
-            RecipientDeadLetterService dead)
-            throws IOException {
+            RecipientDeadLetterService dead, boolean hasArchive) throws IOException {
         super(wiring);
         threads = wiring.threads();
         Path directory = wiring.directory().resolve("wal");
@@ -107,7 +104,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
         history = earlier.orElse(StorageEndpointHistory.NONE)
                 .withMoved(node.node(), node.epoch(), router, listed)
                 .with(node.node(), node.epoch(), router);
-        if (earlier.isPresent() && (wiring.get(ArchiveSettings.ARCHIVE_ENABLED) || disk.exists(archive))) {
+        if (earlier.isPresent() && (hasArchive || disk.exists(archive))) {
             writeHistory(disk, archive);
         }
         deadLetters = dead.openForStorage(new RedriveTarget.Flight(
@@ -233,7 +230,7 @@ public final class StorageHandoffService extends RecipientDeliveryService {
     }
 
     @Override
-    List<Handoff> allHandoffs() {
+    protected List<Handoff> allHandoffs() {
         return senders.stream().map(Sender::handoff).toList();
     }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
 ///
 /// @param answered the batches that it has taken in earlier replays, for a recipient that would store them again
 public record WalCopyReplayTarget(ResendTarget way, Optional<ResendCheckpoint> answered, RejectedRows rejections) {
-    static WalCopyReplayTarget of(OutputRowSelection selection, ResendTarget.Connector connector,
+    public static WalCopyReplayTarget of(OutputRowSelection selection, ResendTarget.Connector connector,
             BatchDeadLetterStore deadLetters) {
         return new WalCopyReplayTarget(new ResendTarget(selection, connector), Optional.empty(),
                 (deadLetter, sealed) -> {

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 /// The [Resender] for an OTLP backend. It retries, halves and narrows down as the output itself does.
 ///
 /// Owned by one thread, which waits in here.
-public final class OtlpResender implements Resender {
+public final class OtlpResender implements Resender.Abortable {
     /// A replay or a restore ends if the backend fails for this long.
     public static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -127,6 +127,7 @@ public final class OtlpResender implements Resender {
         failure = "";
     }
 
+    @Override
     public String endpoint() {
         return endpoint;
     }
@@ -144,7 +145,7 @@ public final class OtlpResender implements Resender {
         return this;
     }
 
-    /// Lets the owner's thread fail with an [IOException] at its next wait. Thread-safe.
+    @Override
     public void abort() {
         isAborted = true;
         wakeup.wake();
