@@ -1,5 +1,9 @@
 package io.openwit.cli;
 
+import io.openwit.archive.ArchiveReader;
+import io.openwit.archive.ArchiveSelection;
+import io.openwit.archive.bucket.ArchiveBucketReader;
+import io.openwit.archive.scan.ScannedArchive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Signal;
@@ -9,10 +13,6 @@ import io.openwit.base.objects.ObjectStoreRejectedException;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
 import io.openwit.cli.terminal.TimeOption;
-import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.bucket.ArchiveBucketReader;
-import io.openwit.follower.archive.scan.ScannedArchive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

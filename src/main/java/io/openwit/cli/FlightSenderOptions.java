@@ -1,11 +1,11 @@
 package io.openwit.cli;
 
 import io.openwit.base.process.CommandException;
-import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.Handoff;
-import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.follower.handoff.HandoffConfig.Compression;
+import io.openwit.handoff.FlightEndpoint;
+import io.openwit.handoff.Handoff;
+import io.openwit.handoff.HandoffConfig;
+import io.openwit.handoff.HandoffConfig.Acknowledge;
+import io.openwit.handoff.HandoffConfig.Compression;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -19,7 +19,7 @@ import io.openwit.config.rules.CrossKeyChecks;
 import io.openwit.config.rules.DryRunOutputReport;
 import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.config.rules.RowRulesReader;
-import io.openwit.follower.output.OutputSettings;
+import io.openwit.feature.output.OutputSettings;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.DryRunJson;
 import io.openwit.gateway.RequestEncoding;

@@ -1,18 +1,18 @@
 package io.openwit.cli;
 
 import com.google.common.io.Closer;
+import io.openwit.archive.ArchiveSelection;
+import io.openwit.archive.scan.ArchivedRowFilter;
+import io.openwit.archive.scan.ScannedArchive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Signal;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.SystemClocks;
-import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.scan.ArchivedRowFilter;
-import io.openwit.follower.archive.scan.ScannedArchive;
-import io.openwit.follower.handoff.select.OutputRowSelection;
-import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.restore.ArchiveToOutputRestorer.Request;
-import io.openwit.follower.restore.ArrivalTimes;
-import io.openwit.follower.restore.OutputRestoreScope;
+import io.openwit.feature.output.OutputConfig;
+import io.openwit.feature.restore.ArchiveToOutputRestorer.Request;
+import io.openwit.feature.restore.ArrivalTimes;
+import io.openwit.feature.restore.OutputRestoreScope;
+import io.openwit.handoff.select.OutputRowSelection;
 import io.openwit.wire.condition.Condition;
 import java.io.IOException;
 import java.nio.file.Path;

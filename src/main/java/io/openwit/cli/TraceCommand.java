@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.archive.scan.ArchivedRowFilter;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.TerminalEscaper;
@@ -9,7 +10,6 @@ import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.terminal.TimeOption;
 import io.openwit.cli.terminal.TraceNote;
 import io.openwit.cli.terminal.TraceWaterfall;
-import io.openwit.follower.archive.scan.ArchivedRowFilter;
 import io.openwit.storage.search.TimeSlice;
 import io.openwit.storage.search.TraceLocator;
 import java.time.Instant;

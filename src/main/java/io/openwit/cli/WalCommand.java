@@ -12,7 +12,7 @@ import io.openwit.base.process.TerminalEscaper;
 import io.openwit.cli.terminal.DefaultDataDirectory;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.cli.terminal.ProgressBar.Unit;
-import io.openwit.follower.output.WalReplay;
+import io.openwit.feature.output.WalReplay;
 import io.openwit.wal.WalPosition;
 import io.openwit.wal.WalVerifier;
 import io.openwit.wal.WalVerifier.Damage;

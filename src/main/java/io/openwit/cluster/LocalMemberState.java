@@ -6,6 +6,8 @@ import io.openwit.base.model.MemberState;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.RoutingHistory;
 import io.openwit.base.telemetry.Alarms;
+import io.openwit.cluster.routing.IngestNodeHistory;
+import io.openwit.cluster.routing.IngestNodeRouteUpdater;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.Optional;

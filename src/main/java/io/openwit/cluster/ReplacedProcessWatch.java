@@ -2,7 +2,7 @@ package io.openwit.cluster;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.stepper.OnDemandStepper;
-import io.openwit.wal.ingest.ReplacedProcessGuard;
+import io.openwit.ingest.ReplacedProcessGuard;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

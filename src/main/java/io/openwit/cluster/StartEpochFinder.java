@@ -1,5 +1,6 @@
 package io.openwit.cluster;
 
+import io.openwit.archive.ArchiveReader;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.NodeSettings;
@@ -8,8 +9,7 @@ import io.openwit.base.model.FailureText;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.rules.GossipConfigCheck;
 import io.openwit.config.rules.StorageEndpointConfigReader;
-import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.wal.ingest.IngestSettings;
+import io.openwit.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;

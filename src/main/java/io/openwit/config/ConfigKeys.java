@@ -1,5 +1,6 @@
 package io.openwit.config;
 
+import io.openwit.archive.ArchiveSettings;
 import io.openwit.base.deadletter.DeadLetterSettings;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.NodeSettings;
@@ -7,21 +8,20 @@ import io.openwit.base.objects.ObjectStoreSettings;
 import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.base.process.ProcessSettings;
 import io.openwit.base.tls.TlsSettings;
-import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.derive.DeriveSettings;
-import io.openwit.follower.handoff.HandoffSettings;
-import io.openwit.follower.output.OutputSettings;
+import io.openwit.bulk.IngestLinkSettings;
+import io.openwit.feature.derive.DeriveSettings;
+import io.openwit.feature.output.OutputSettings;
 import io.openwit.gateway.GatewaySettings;
 import io.openwit.gateway.access.AccessSettings;
 import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.handoff.HandoffSettings;
+import io.openwit.ingest.IngestSettings;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.grpc.GrpcSettings;
 import io.openwit.source.http.HttpSettings;
 import io.openwit.source.kafka.KafkaSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.wal.ingest.IngestSettings;
-import io.openwit.wire.bulk.IngestLinkSettings;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -3,7 +3,7 @@ package io.openwit.config;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ConfigValues;
-import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.handoff.HandoffSettings;
 import java.util.List;
 import java.util.Map;
 

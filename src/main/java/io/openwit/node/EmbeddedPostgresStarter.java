@@ -13,7 +13,7 @@ import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Release;
 import io.openwit.base.process.Wiring;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.follower.metastore.PostgresEpochFile;
+import io.openwit.metastore.PostgresEpochFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.openwit.backends;
 
 import io.openwit.base.tls.Authority;
 import io.openwit.cli.demo.KafkaBrokerProcess;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

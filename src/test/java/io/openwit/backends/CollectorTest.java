@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import io.openwit.pipeline.NodeProcess;
 import io.openwit.pipeline.Otlp;

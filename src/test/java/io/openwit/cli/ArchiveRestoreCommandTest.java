@@ -3,8 +3,8 @@ package io.openwit.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.follower.handoff.FlightEndpoint;
-import io.openwit.follower.handoff.HandoffConfig;
+import io.openwit.handoff.FlightEndpoint;
+import io.openwit.handoff.HandoffConfig;
 import io.openwit.pipeline.Ended;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -13,30 +13,30 @@ import java.util.Map;
 import java.util.Set;
 
 /// Builds the members of a cluster as gossip would show them.
-final class SeenMembers {
+public final class SeenMembers {
     private SeenMembers() {}
 
-    static ClusterView view(SeenMember... members) {
+    public static ClusterView view(SeenMember... members) {
         return new ClusterView(List.of(members));
     }
 
     /// A living ingest node with epoch 1 that takes work.
-    static SeenMember ingest(String node) {
+    public static SeenMember ingest(String node) {
         return ingest(node, 1, node + ":50051", MemberState.READY);
     }
 
-    static SeenMember ingest(String node, long epoch, String bulk, MemberState state) {
+    public static SeenMember ingest(String node, long epoch, String bulk, MemberState state) {
         return alive(node, epoch, MemberRole.INGEST, Map.of(RoutingPlanner.PORT_NAME, bulk), state,
                 IngestRoutingExclusions.NONE);
     }
 
     /// A leading control node whose plan drains these nodes.
-    static SeenMember leader(NodeId... draining) {
+    public static SeenMember leader(NodeId... draining) {
         IngestRoutingExclusions plan = new IngestRoutingExclusions(1, 1, Set.of(draining), Set.of());
         return alive("c1", 1, MemberRole.CONTROL, Map.of(), MemberState.READY, plan);
     }
 
-    static SeenMember silent(SeenMember member) {
+    public static SeenMember silent(SeenMember member) {
         return new SeenMember(member.member(), false, 0);
     }
 

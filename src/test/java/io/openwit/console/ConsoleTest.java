@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.gateway.access.Token;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.FakeStorage;
 import io.openwit.pipeline.Ended;
 import io.openwit.pipeline.NodeInJvm;
 import io.openwit.pipeline.Shape;

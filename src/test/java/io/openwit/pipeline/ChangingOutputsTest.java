@@ -3,8 +3,8 @@ package io.openwit.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.FakeBackend;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;

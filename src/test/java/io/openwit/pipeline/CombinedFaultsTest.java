@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Maps;
-import io.openwit.follower.handoff.CutProxy;
-import io.openwit.follower.handoff.CutProxy.Direction;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.CutProxy;
+import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.pipeline.ClusterEvents.Event;
 import io.openwit.pipeline.ProcessFaults.Fault;
 import java.time.Duration;

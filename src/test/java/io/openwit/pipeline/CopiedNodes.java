@@ -11,7 +11,7 @@ import io.openwit.base.objects.RoutingObjectStore;
 import io.openwit.base.objects.SharedS3;
 import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.base.telemetry.Metrics;
-import io.openwit.follower.handoff.CutProxy;
+import io.openwit.handoff.CutProxy;
 import io.openwit.storage.RunningStorage;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -13,9 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.objects.SharedS3;
-import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.FakeBackend;
+import io.openwit.feature.otlp.FakeBackend.Answer;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;

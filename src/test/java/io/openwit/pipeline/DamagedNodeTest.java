@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.archive.ArchiveReader;
+import io.openwit.archive.ArchiveSelection;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.postgres.SharedPostgres;
-import io.openwit.follower.archive.ArchiveReader;
-import io.openwit.follower.archive.ArchiveSelection;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;

@@ -4,8 +4,8 @@ import static io.openwit.guards.Patience.HANG_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.follower.handoff.FakeStorage;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.FakeStorage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.postgres.PostgresTemplate;
 import io.openwit.faults.Needs;
-import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.FakeBackend;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import io.openwit.source.RequestBodyCompression;
 import io.openwit.source.RequestBodyCompressionTest;

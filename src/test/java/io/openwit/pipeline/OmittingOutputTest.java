@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.FakeBackend;
+import io.openwit.feature.otlp.FakeBackend.Answer;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.FakeBackend.Answer;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.FakeBackend;
+import io.openwit.feature.otlp.FakeBackend.Answer;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.net.InetAddress;

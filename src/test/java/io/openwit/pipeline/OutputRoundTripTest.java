@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.otlp.FakeBackend;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig.Protocol;
+import io.openwit.feature.otlp.FakeBackend;
+import io.openwit.feature.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.guards.Effort;
 import io.openwit.wire.otlp.CanonicalOtlp;
 import io.openwit.wire.otlp.DrawnOtlp;

@@ -2,7 +2,7 @@ package io.openwit.pipeline;
 
 import io.openwit.faults.Command;
 import io.openwit.faults.Needs;
-import io.openwit.follower.handoff.CutProxy;
+import io.openwit.handoff.CutProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,7 +7,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.guards.Effort;
-import io.openwit.wal.ingest.IngestConfig;
+import io.openwit.ingest.IngestConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.openwit.reference;
 
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.config.ConfigKeys;
-import io.openwit.follower.output.OutputEntryKeys;
-import io.openwit.follower.output.OutputSettings;
+import io.openwit.feature.output.OutputEntryKeys;
+import io.openwit.feature.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.openwit.simulation;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.ingest.SteppedNode;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.Frame;
-import io.openwit.wal.ingest.SteppedNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -71,13 +71,13 @@ class MutantsTest {
 
     @Test
     void everyMistakeIsSeenAndTheLogAsItIsIsNot() throws ReflectiveOperationException {
-        ClassDesc writeLoop = ClassDesc.of("io.openwit.wal.ingest.WriteLoop");
-        ClassDesc group = ClassDesc.of("io.openwit.wal.ingest.CommitGroup");
-        ClassDesc delivery = ClassDesc.of("io.openwit.follower.handoff.flight.FlightDelivery");
+        ClassDesc writeLoop = ClassDesc.of("io.openwit.ingest.WriteLoop");
+        ClassDesc group = ClassDesc.of("io.openwit.ingest.CommitGroup");
+        ClassDesc delivery = ClassDesc.of("io.openwit.handoff.flight.FlightDelivery");
         ClassDesc state = delivery.nested("State");
-        ClassDesc earlyAnswer = ClassDesc.of("io.openwit.wal.ingest.EarlyAnswer");
+        ClassDesc earlyAnswer = ClassDesc.of("io.openwit.ingest.EarlyAnswer");
 
-        mustBeSeen("early acknowledgement", 1, inClass("wal.ingest.WriteLoop", "write", (code, element) -> {
+        mustBeSeen("early acknowledgement", 1, inClass("ingest.WriteLoop", "write", (code, element) -> {
             if (element instanceof InvokeInstruction call && call.name().equalsString("force")) {
                 code.aload(0)
                         .getfield(writeLoop, "group", group)
@@ -85,7 +85,7 @@ class MutantsTest {
             }
             code.with(element);
         }));
-        mustBeSeen("early dedup", 7, inClass("wal.ingest.Deduplicator", "withdraw", instead(CodeBuilder::return_)));
+        mustBeSeen("early dedup", 7, inClass("ingest.Deduplicator", "withdraw", instead(CodeBuilder::return_)));
         mustBeSeen("no force", 1, onDisk(Lie.NO_FORCE));
         mustBeSeen("retried force", 23, onDisk(Lie.RETRIED_FORCE));
         mustBeSeen("no directory sync", 1, onDisk(Lie.NO_DIRECTORY_SYNC));
@@ -95,7 +95,7 @@ class MutantsTest {
         mustBeSeen("no CRC", 1, inClass("wal.WalChecksum", "value", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no copy of the last group", 51,
                 inClass("wal.WalRecovery", "findDoubtful", instead(CodeBuilder::return_)));
-        mustBeSeen("early position", 8, inClass("follower.handoff.flight.FlightDelivery", "isDone", instead(code -> code
+        mustBeSeen("early position", 8, inClass("handoff.flight.FlightDelivery", "isDone", instead(code -> code
                 .aload(0).getfield(delivery, "wasSent", ConstantDescs.CD_boolean)
                 .aload(0).getfield(delivery, "state", state)
                 .invokestatic(delivery, "isFinal", MethodTypeDesc.of(ConstantDescs.CD_boolean, state))
@@ -103,7 +103,7 @@ class MutantsTest {
         mustBeSeen("duplicates sent", 4,
                 inClass("wal.Frame", "hasDuplicates", instead(code -> code.iconst_0().ireturn())));
         mustBeSeen("no letter", 4,
-                inClass("follower.handoff.DeadLetterWriter", "persist",
+                inClass("handoff.DeadLetterWriter", "persist",
                         instead(code -> code.loadConstant("").areturn())));
         List<String> asItIs = new ArrayList<>(
                 search(new MutantLoader(MutantsTest.class.getClassLoader(), "", ClassTransform.ACCEPT_ALL), 1,

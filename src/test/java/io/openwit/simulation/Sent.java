@@ -7,7 +7,7 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.GatewayBatchName;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.TestBatches;
+import io.openwit.handoff.TestBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.LongStream;

@@ -1,8 +1,8 @@
 package io.openwit.simulation;
 
 import io.openwit.base.model.NodeId;
+import io.openwit.ingest.IngestConfig;
 import io.openwit.wal.WalConfig;
-import io.openwit.wal.ingest.IngestConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;

@@ -7,7 +7,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.TestBatches;
+import io.openwit.handoff.TestBatches;
 import io.openwit.wire.columnar.read.SealedBatchArrowOpener;
 import java.io.IOException;
 import java.io.UncheckedIOException;

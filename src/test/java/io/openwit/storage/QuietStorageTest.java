@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.stepper.Stepper;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.files.StagedRowReader;
 import io.openwit.storage.files.StagingFileSnapshot;
 import java.io.IOException;

@@ -11,7 +11,7 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.files.StagingFileAppender.Arrival;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.maintenance.LocalParquetConversion;

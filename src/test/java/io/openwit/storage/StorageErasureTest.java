@@ -7,7 +7,7 @@ import io.openwit.base.erase.ErasureRunner;
 import io.openwit.base.model.BatchId;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.TaskMailbox;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.SteppedStore.Rows;
 import io.openwit.storage.files.StagedBatchLocation;

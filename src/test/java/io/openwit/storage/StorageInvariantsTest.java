@@ -5,7 +5,7 @@ import static io.openwit.simulation.MutantLoader.instead;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Invariant;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.maintenance.ParquetCompaction;
 import io.openwit.storage.receive.StagingWriter;

@@ -7,7 +7,7 @@ import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Failure;
 import io.openwit.simulation.SimulatedDisk.Operation;

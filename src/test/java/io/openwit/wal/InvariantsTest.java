@@ -7,7 +7,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.Invariant;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.wal.ingest.DedupWindow;
+import io.openwit.ingest.DedupWindow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

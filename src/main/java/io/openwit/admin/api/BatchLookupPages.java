@@ -10,8 +10,8 @@ import io.openwit.base.model.BatchId;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.metastore.BatchSearchCriteria;
-import io.openwit.follower.metastore.BatchStatus;
+import io.openwit.metastore.BatchSearchCriteria;
+import io.openwit.metastore.BatchStatus;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -43,7 +43,7 @@ public final class BatchLookupPages {
     /// Allows one search at a time, because searches share a few connections with the metastore's follower.
     private final Semaphore searching = new Semaphore(1);
 
-    /// A method of [io.openwit.follower.metastore.PostgresBatchLookup].
+    /// A method of [io.openwit.metastore.PostgresBatchLookup].
     @FunctionalInterface
     public interface Lookup<Q, A> {
         A of(Q wanted) throws IOException;

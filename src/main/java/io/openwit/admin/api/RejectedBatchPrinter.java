@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.base.deadletter.BatchDeadLetter;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.BatchDeadLetterCodec;
+import io.openwit.handoff.BatchDeadLetterCodec;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.encoding.ByteSink;

@@ -3,7 +3,7 @@ package io.openwit.admin.backup;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.process.DataDirectory;
-import io.openwit.follower.derive.DeriveService;
+import io.openwit.feature.derive.DeriveService;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

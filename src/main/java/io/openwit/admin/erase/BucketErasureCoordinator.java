@@ -1,6 +1,9 @@
 package io.openwit.admin.erase;
 
 import io.openwit.admin.backup.RestoredBackupPreparer;
+import io.openwit.archive.ArchiveSettings;
+import io.openwit.archive.bucket.ArchiveUploadProgress;
+import io.openwit.archive.service.ArchiveService;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.erase.BucketErasureRecords;
@@ -18,12 +21,9 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.process.CommandException;
 import io.openwit.base.process.Wiring;
 import io.openwit.config.rules.LakeConfigCheck;
-import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.archive.bucket.ArchiveUploadProgress;
-import io.openwit.follower.archive.run.ArchiveService;
+import io.openwit.ingest.IngestSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.lake.LakeConfig;
-import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.openwit.admin.erase;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.NodeId;
-import io.openwit.follower.handoff.HandoffConfig;
-import io.openwit.follower.handoff.flight.MissingBatchLookup;
+import io.openwit.handoff.HandoffConfig;
+import io.openwit.handoff.flight.MissingBatchLookup;
 import io.openwit.storage.StorageNode;
 import java.io.IOException;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.openwit.cli.bench;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.archive.ArchiveConfig;
+import io.openwit.archive.ArchiveWriter;
 import io.openwit.base.job.Job;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Clocks;
@@ -10,14 +12,12 @@ import io.openwit.base.process.ExitCode;
 import io.openwit.base.process.StepperThreads;
 import io.openwit.base.process.SystemClocks;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.ArchiveConfig;
-import io.openwit.follower.archive.ArchiveWriter;
+import io.openwit.ingest.IngestConfig;
+import io.openwit.ingest.IngestNode;
+import io.openwit.ingest.IngestSettings;
 import io.openwit.wal.FollowerCursor;
 import io.openwit.wal.WalConfig;
 import io.openwit.wal.WalPosition;
-import io.openwit.wal.ingest.IngestConfig;
-import io.openwit.wal.ingest.IngestNode;
-import io.openwit.wal.ingest.IngestSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import io.openwit.cli.load.LoadGeneratorReport;
 import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
-import io.openwit.follower.traces.KeptTraceFinder;
+import io.openwit.feature.sampling.KeptTraceFinder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

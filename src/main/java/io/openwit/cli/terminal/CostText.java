@@ -1,10 +1,10 @@
 package io.openwit.cli.terminal;
 
 import io.openwit.admin.console.flow.UnitFormat;
-import io.openwit.follower.cost.CostReport;
-import io.openwit.follower.cost.CostReport.Line;
-import io.openwit.follower.cost.CostReport.Suggestion;
-import io.openwit.follower.cost.CostReport.Total;
+import io.openwit.feature.cost.CostReport;
+import io.openwit.feature.cost.CostReport.Line;
+import io.openwit.feature.cost.CostReport.Suggestion;
+import io.openwit.feature.cost.CostReport.Total;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,13 +1,13 @@
 package io.openwit.cli.terminal;
 
 import io.openwit.base.model.Clocks;
-import io.openwit.follower.handoff.BatchToResend;
-import io.openwit.follower.handoff.Resender.Answer;
-import io.openwit.follower.handoff.Resender.RowResults;
-import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.resend.Resend;
-import io.openwit.follower.resend.ResendCheckpoint;
-import io.openwit.follower.resend.ResendProgress;
+import io.openwit.feature.output.OutputConfig;
+import io.openwit.handoff.BatchToResend;
+import io.openwit.handoff.Resender.Answer;
+import io.openwit.handoff.Resender.RowResults;
+import io.openwit.handoff.resend.Resend;
+import io.openwit.handoff.resend.ResendCheckpoint;
+import io.openwit.handoff.resend.ResendProgress;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;

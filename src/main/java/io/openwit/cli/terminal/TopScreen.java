@@ -18,7 +18,7 @@ import io.openwit.base.process.TerminalEscaper;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.RowOutcomeCounts;
 import io.openwit.cli.client.AdminClient;
-import io.openwit.follower.FollowerDescription;
+import io.openwit.wal.follower.FollowerDescription;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;

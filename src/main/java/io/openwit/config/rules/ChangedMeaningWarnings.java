@@ -1,7 +1,7 @@
 package io.openwit.config.rules;
 
-import static io.openwit.follower.output.OutputEntryKeys.KEEP_LOGS;
-import static io.openwit.follower.output.OutputEntryKeys.SAMPLE;
+import static io.openwit.feature.output.OutputEntryKeys.KEEP_LOGS;
+import static io.openwit.feature.output.OutputEntryKeys.SAMPLE;
 import static io.openwit.gateway.rules.RowRuleSettings.DISCARD;
 import static io.openwit.gateway.rules.RowRuleSettings.PARSE;
 import static io.openwit.gateway.rules.RowRuleSettings.SCHEMAS;
@@ -14,9 +14,9 @@ import com.google.common.collect.Multimap;
 import com.google.common.collect.Multimaps;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.derive.DeriveSettings;
-import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputEntryKeys;
+import io.openwit.feature.derive.DeriveSettings;
+import io.openwit.feature.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputEntryKeys;
 import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
 import io.openwit.wire.condition.Condition;
 import io.openwit.wire.condition.ValueExpression;

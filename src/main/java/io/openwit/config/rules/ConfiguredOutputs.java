@@ -1,6 +1,6 @@
 package io.openwit.config.rules;
 
-import static io.openwit.follower.output.OutputEntryKeys.OTLP_HEADERS_FILE;
+import static io.openwit.feature.output.OutputEntryKeys.OTLP_HEADERS_FILE;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
@@ -9,11 +9,11 @@ import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
-import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputHeadersReader;
-import io.openwit.follower.output.OutputSource;
+import io.openwit.feature.otlp.OtlpBackendConfig;
+import io.openwit.feature.output.OutputConfig;
+import io.openwit.feature.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputHeadersReader;
+import io.openwit.feature.output.OutputSource;
 import io.openwit.wire.rules.StoredRowRules;
 import java.io.IOException;
 import java.nio.file.Files;

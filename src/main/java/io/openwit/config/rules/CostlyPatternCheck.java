@@ -6,10 +6,10 @@ import static io.openwit.gateway.rules.RowRuleSettings.REDACT_PATTERNS;
 import static io.openwit.gateway.rules.RowRuleSettings.SET;
 
 import io.openwit.base.keys.Config;
-import io.openwit.follower.derive.DeriveSettings;
-import io.openwit.follower.handoff.select.RowCap;
-import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputEntryKeys;
+import io.openwit.feature.derive.DeriveSettings;
+import io.openwit.feature.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputEntryKeys;
+import io.openwit.handoff.select.RowCap;
 import io.openwit.wire.condition.Condition;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.ArrayList;

@@ -14,10 +14,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import io.openwit.base.keys.Config;
-import io.openwit.follower.derive.DeriveConfigWarnings;
-import io.openwit.follower.derive.DeriveService;
-import io.openwit.follower.derive.DeriveSettings;
-import io.openwit.follower.derive.HidingRules;
+import io.openwit.feature.derive.DeriveConfigWarnings;
+import io.openwit.feature.derive.DeriveService;
+import io.openwit.feature.derive.DeriveSettings;
+import io.openwit.feature.derive.HidingRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

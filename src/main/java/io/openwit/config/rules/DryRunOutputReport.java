@@ -5,9 +5,9 @@ import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.select.OutputRowSelection;
-import io.openwit.follower.handoff.select.RowCondition;
-import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputConfigEntry;
+import io.openwit.handoff.select.OutputRowSelection;
+import io.openwit.handoff.select.RowCondition;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import io.openwit.wire.otlp.answer.RuleOutcomes;

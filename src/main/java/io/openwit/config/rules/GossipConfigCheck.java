@@ -1,12 +1,12 @@
 package io.openwit.config.rules;
 
 import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.bulk.IngestLinkSettings.INGEST_NODES;
 import static io.openwit.config.ClusterSettings.ADVERTISE;
 import static io.openwit.config.ClusterSettings.GOSSIP_LISTEN;
 import static io.openwit.config.ClusterSettings.GOSSIP_SECRET;
 import static io.openwit.config.ClusterSettings.GOSSIP_SEEDS;
 import static io.openwit.gateway.access.AccessSettings.ALLOW_UNAUTHENTICATED;
-import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_NODES;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;

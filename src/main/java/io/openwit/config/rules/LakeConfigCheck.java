@@ -1,9 +1,10 @@
 package io.openwit.config.rules;
 
+import io.openwit.archive.ArchiveSettings;
 import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigError;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigKey;
-import io.openwit.base.keys.ConfigError;
 import io.openwit.base.keys.HostPort;
 import io.openwit.base.keys.NodeSettings;
 import io.openwit.base.keys.ProcessRole;
@@ -14,10 +15,9 @@ import io.openwit.base.postgres.PostgresSettings;
 import io.openwit.config.ClusterSettings;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.follower.archive.ArchiveSettings;
+import io.openwit.ingest.IngestSettings;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.config.StorageSettings;
-import io.openwit.wal.ingest.IngestSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
-import io.openwit.follower.handoff.otlp.OtlpBackendConfig;
-import io.openwit.follower.handoff.select.CapCounter;
-import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputEntryKeys;
-import io.openwit.follower.traces.KeptTraceFinder;
+import io.openwit.feature.otlp.OtlpBackendConfig;
+import io.openwit.feature.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputEntryKeys;
+import io.openwit.feature.sampling.KeptTraceFinder;
+import io.openwit.handoff.select.CapCounter;
 import java.util.List;
 
 /// The part of the heap that the outputs of a node need when all their backends are slow.

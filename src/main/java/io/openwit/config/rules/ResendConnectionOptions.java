@@ -2,9 +2,9 @@ package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.follower.handoff.HandoffConfig.Acknowledge;
-import io.openwit.follower.handoff.HandoffConfig.Compression;
-import io.openwit.follower.handoff.HandoffSettings;
+import io.openwit.handoff.HandoffConfig.Acknowledge;
+import io.openwit.handoff.HandoffConfig.Compression;
+import io.openwit.handoff.HandoffSettings;
 import io.openwit.storage.config.StorageSettings;
 import java.nio.file.Path;
 import java.util.ArrayList;

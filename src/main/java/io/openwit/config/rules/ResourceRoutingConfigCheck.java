@@ -1,12 +1,12 @@
 package io.openwit.config.rules;
 
 import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
+import static io.openwit.bulk.IngestLinkSettings.GATEWAY_TLS;
+import static io.openwit.bulk.IngestLinkSettings.GATEWAY_TOKEN_FILE;
+import static io.openwit.bulk.IngestLinkSettings.INGEST_BIND;
+import static io.openwit.bulk.IngestLinkSettings.INGEST_TLS;
+import static io.openwit.bulk.IngestLinkSettings.INGEST_TOKENS;
 import static io.openwit.gateway.access.AccessSettings.AUTHENTICATION;
-import static io.openwit.wire.bulk.IngestLinkSettings.GATEWAY_TLS;
-import static io.openwit.wire.bulk.IngestLinkSettings.GATEWAY_TOKEN_FILE;
-import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_BIND;
-import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_TLS;
-import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_TOKENS;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.HostPort;

@@ -1,13 +1,13 @@
 package io.openwit.config.rules;
 
 import io.openwit.base.keys.Config;
-import io.openwit.base.keys.ConfigException;
 import io.openwit.base.keys.ConfigError;
+import io.openwit.base.keys.ConfigException;
 import io.openwit.config.ConfigOverrides;
 import io.openwit.config.ConfigReader;
-import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.output.OutputConfigEntry;
-import io.openwit.follower.output.OutputSettings;
+import io.openwit.feature.output.OutputConfig;
+import io.openwit.feature.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -1,16 +1,16 @@
 package io.openwit.config.rules;
 
 import static io.openwit.base.keys.NodeSettings.DEPLOYMENT_ROLE;
-import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINT;
-import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_ENDPOINTS;
-import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_TLS;
-import static io.openwit.follower.handoff.HandoffSettings.HANDOFF_ENABLED;
+import static io.openwit.handoff.HandoffSettings.FLIGHT_ENDPOINT;
+import static io.openwit.handoff.HandoffSettings.FLIGHT_ENDPOINTS;
+import static io.openwit.handoff.HandoffSettings.FLIGHT_TLS;
+import static io.openwit.handoff.HandoffSettings.HANDOFF_ENABLED;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigKey;
 import io.openwit.base.keys.ProcessRole;
-import io.openwit.follower.handoff.BatchEndpointRouter;
-import io.openwit.follower.handoff.NamedStorageEndpoint;
+import io.openwit.handoff.BatchEndpointRouter;
+import io.openwit.handoff.NamedStorageEndpoint;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.openwit.base.net.UrlHostParser;
 import io.openwit.base.reload.InvalidConfigFileException;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.tls.TlsFiles;
-import io.openwit.follower.handoff.otlp.OutputHeaderValidator;
+import io.openwit.feature.otlp.OutputHeaderValidator;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.openwit.config.rules;
 
-import static io.openwit.follower.output.OutputSettings.OUTPUTS;
+import static io.openwit.feature.output.OutputSettings.OUTPUTS;
 
 import io.openwit.base.keys.Config;
-import io.openwit.follower.derive.DeriveSettings;
-import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.feature.derive.DeriveSettings;
+import io.openwit.feature.output.OutputConfigEntry;
 import java.util.List;
 import java.util.Optional;
 

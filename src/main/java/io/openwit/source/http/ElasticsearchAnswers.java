@@ -6,8 +6,8 @@ import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
 import static java.util.stream.Collectors.joining;
 
 import io.openwit.base.model.JsonStrings;
-import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
-import io.openwit.wire.elasticsearch.ElasticsearchTranscoder.Action;
+import io.openwit.source.elasticsearch.ElasticsearchTranscoder;
+import io.openwit.source.elasticsearch.ElasticsearchTranscoder.Action;
 import io.openwit.wire.encoding.TextTruncator;
 import io.openwit.wire.otlp.answer.RpcStatus;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.openwit.base.model.Signal;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.source.BodyReader.Packing;
-import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
+import io.openwit.source.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.encoding.MalformedRequestException;
 import java.util.List;
 import java.util.Map;

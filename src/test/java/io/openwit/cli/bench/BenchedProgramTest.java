@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
 import io.openwit.config.rules.CrossKeyChecks;
-import io.openwit.follower.output.OutputSettings;
+import io.openwit.feature.output.OutputSettings;
 import io.openwit.source.http.HttpSettings;
 import java.nio.file.Path;
 import java.time.Duration;

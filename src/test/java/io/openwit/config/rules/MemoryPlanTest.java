@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.keys.Config;
 import io.openwit.base.keys.ConfigException;
-import io.openwit.follower.derive.DeriveSettings;
+import io.openwit.feature.derive.DeriveSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.archive.ArchiveSettings;
 import io.openwit.base.keys.Config;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Signal;
@@ -12,8 +13,7 @@ import io.openwit.base.reload.ReloadRequests;
 import io.openwit.base.reload.WatchedConfigFiles;
 import io.openwit.base.stepper.Stepper;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.archive.ArchiveSettings;
-import io.openwit.follower.output.OutputConfigEntry;
+import io.openwit.feature.output.OutputConfigEntry;
 import io.openwit.guards.Effort;
 import io.openwit.wire.rules.RowRules;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.openwit.config.rules;
 
+import static io.openwit.bulk.IngestLinkSettings.GATEWAY_TLS;
+import static io.openwit.bulk.IngestLinkSettings.INGEST_TLS;
 import static io.openwit.config.AdminSettings.ADMIN_TLS;
-import static io.openwit.follower.handoff.HandoffSettings.FLIGHT_TLS;
+import static io.openwit.handoff.HandoffSettings.FLIGHT_TLS;
 import static io.openwit.source.grpc.GrpcSettings.GRPC_TLS;
 import static io.openwit.source.http.HttpSettings.HTTP_TLS;
 import static io.openwit.storage.config.StorageSettings.STORAGE_TLS;
-import static io.openwit.wire.bulk.IngestLinkSettings.GATEWAY_TLS;
-import static io.openwit.wire.bulk.IngestLinkSettings.INGEST_TLS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 

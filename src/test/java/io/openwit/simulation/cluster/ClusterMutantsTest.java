@@ -5,7 +5,7 @@ import static io.openwit.simulation.MutantLoader.instead;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.KafkaRecordHolders;
-import io.openwit.cluster.StandaloneMemberRoutes;
+import io.openwit.cluster.routing.StandaloneMemberRoutes;
 import io.openwit.gateway.IngestNodeRoutes;
 import io.openwit.guards.Effort;
 import java.lang.classfile.CodeTransform;
@@ -48,7 +48,7 @@ class ClusterMutantsTest {
     void findsStandaloneMembersThatKeepTheRowsTheyReceive() throws ReflectiveOperationException {
         ClassDesc own = described(StandaloneMemberRoutes.Own.class);
 
-        assertFinds(Oracle.TWICE, changing("cluster.StandaloneMemberRoutes", "current", instead(code -> code
+        assertFinds(Oracle.TWICE, changing("cluster.routing.StandaloneMemberRoutes", "current", instead(code -> code
                 .aload(0).getfield(described(StandaloneMemberRoutes.class), "own", own)
                 .invokestatic(described(OwnNodeOnly.class), "routes",
                         MethodTypeDesc.of(described(IngestNodeRoutes.class), own))
@@ -71,7 +71,7 @@ class ClusterMutantsTest {
 
     @Test
     void findsGatewaysThatDoNotAskTheFormerOwner() throws ReflectiveOperationException {
-        assertFinds(Oracle.TWICE, changing("cluster.ReroutedDuplicateLookup", "withAnswers", RETURN_ARGUMENT));
+        assertFinds(Oracle.TWICE, changing("cluster.routing.ReroutedDuplicateLookup", "withAnswers", RETURN_ARGUMENT));
     }
 
     @Test
@@ -120,7 +120,7 @@ class ClusterMutantsTest {
     @Test
     void findsAReaderThatAsksAllNodesAfterACleanEnd() throws ReflectiveOperationException {
         ClassDesc holders = described(KafkaRecordHolders.class);
-        assertFinds(KafkaWaits.WAITED, changing("cluster.KafkaOffsetClaimer", "inherit",
+        assertFinds(KafkaWaits.WAITED, changing("cluster.routing.KafkaOffsetClaimer", "inherit",
                 instead(code -> code.getstatic(holders, "ANY", holders).areturn())));
     }
 
@@ -128,13 +128,13 @@ class ClusterMutantsTest {
     @Tag(Effort.NIGHTLY)
     void findsALateBatchOfTheFormerReader() throws ReflectiveOperationException {
         assertFinds(KafkaTopic.TWICE, LATE_BATCH_SEED,
-                changing("wal.ingest.KafkaOffsetClaims", "isClaimedByAnother", RETURN_FALSE));
+                changing("ingest.KafkaOffsetClaims", "isClaimedByAnother", RETURN_FALSE));
     }
 
     @Test
     @Tag(Effort.NIGHTLY)
     void findsAGatewayThatStaysWithAHungDisk() throws ReflectiveOperationException {
-        assertFinds(ClusterRun.WAITED, changing("cluster.IngestNodeProbe", "detectHang", RETURN_FALSE));
+        assertFinds(ClusterRun.WAITED, changing("cluster.routing.IngestNodeProbe", "detectHang", RETURN_FALSE));
     }
 
     private static ClassDesc described(Class<?> type) {

@@ -9,7 +9,7 @@ import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
-import io.openwit.wire.elasticsearch.ElasticsearchTranscoder;
+import io.openwit.source.elasticsearch.ElasticsearchTranscoder;
 import io.openwit.wire.otlp.answer.RejectedPositions;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -3,7 +3,7 @@ package io.openwit.source.kafka;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.cli.demo.KafkaBrokerProcess;
-import io.openwit.follower.handoff.CutProxy;
+import io.openwit.handoff.CutProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

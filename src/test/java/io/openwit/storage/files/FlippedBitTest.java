@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.openwit.base.disk.Crc32cCombiner;
 import io.openwit.base.model.NodeId;
-import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.telemetry.Alarm;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.simulation.SimulatedDisk.Operation;
 import io.openwit.storage.RunningStorage;

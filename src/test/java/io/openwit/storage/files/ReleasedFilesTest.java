@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.openwit.base.disk.DamagedFileException;
 import io.openwit.base.disk.FileSystemDisk;
-import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.TestClocks;
 import io.openwit.pipeline.ReleasedData;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

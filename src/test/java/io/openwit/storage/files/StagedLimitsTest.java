@@ -9,7 +9,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.files.StagingFileAppender.Arrival;

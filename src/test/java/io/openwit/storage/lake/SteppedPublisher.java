@@ -2,7 +2,7 @@ package io.openwit.storage.lake;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

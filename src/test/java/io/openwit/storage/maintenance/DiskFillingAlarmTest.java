@@ -7,7 +7,7 @@ import io.openwit.base.model.RetentionDays;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.config.RetentionConfig;
 import java.time.Duration;

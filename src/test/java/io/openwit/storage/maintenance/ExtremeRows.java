@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.openwit.base.model.Batch;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

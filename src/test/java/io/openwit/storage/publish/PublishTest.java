@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

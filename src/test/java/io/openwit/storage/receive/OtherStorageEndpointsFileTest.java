@@ -6,7 +6,7 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.parquet.ColumnEncoders;

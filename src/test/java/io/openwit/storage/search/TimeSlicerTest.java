@@ -3,8 +3,8 @@ package io.openwit.storage.search;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.TestClocks;
 import io.openwit.guards.Effort;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.parquet.ParquetTimeRanges;
 import io.openwit.storage.sql.ParquetViewSqlBuilder;
 import io.openwit.storage.sql.VisibleTenants;

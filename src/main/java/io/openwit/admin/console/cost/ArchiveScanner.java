@@ -2,10 +2,10 @@ package io.openwit.admin.console.cost;
 
 import static java.util.Objects.requireNonNull;
 
+import io.openwit.archive.scan.ScannedArchive;
 import io.openwit.base.disk.Disk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.FailureText;
-import io.openwit.follower.archive.scan.ScannedArchive;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,16 +1,16 @@
 package io.openwit.admin.console.cost;
 
 import com.google.common.collect.Sets;
+import io.openwit.archive.ArchiveCatalogueEntry.Archived;
+import io.openwit.archive.ArchiveSelection;
+import io.openwit.archive.scan.ArchiveScan;
+import io.openwit.archive.scan.ArchiveScan.Joined;
+import io.openwit.archive.scan.ArchivedRowFilter;
+import io.openwit.archive.scan.ScannedArchive;
 import io.openwit.base.model.BatchId;
-import io.openwit.follower.archive.ArchiveCatalogueEntry.Archived;
-import io.openwit.follower.archive.ArchiveSelection;
-import io.openwit.follower.archive.scan.ArchiveScan;
-import io.openwit.follower.archive.scan.ArchiveScan.Joined;
-import io.openwit.follower.archive.scan.ArchivedRowFilter;
-import io.openwit.follower.archive.scan.ScannedArchive;
-import io.openwit.follower.output.OutputConfig;
-import io.openwit.follower.sent.SentRecord;
-import io.openwit.follower.sent.SentRecordOwner;
+import io.openwit.feature.output.OutputConfig;
+import io.openwit.handoff.sent.SentRecord;
+import io.openwit.handoff.sent.SentRecordOwner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;

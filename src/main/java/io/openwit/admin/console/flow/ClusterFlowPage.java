@@ -3,7 +3,7 @@ package io.openwit.admin.console.flow;
 import io.openwit.admin.AdminRequest;
 import io.openwit.admin.AdminRoute;
 import io.openwit.base.model.Clocks;
-import io.openwit.follower.metastore.NodeBacklogReader.NodeBacklog;
+import io.openwit.metastore.NodeBacklogReader.NodeBacklog;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.openwit.admin.console.flow;
 import io.openwit.base.model.MemberState;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.RowOutcomeCounts;
-import io.openwit.follower.FollowerDescription;
+import io.openwit.wal.follower.FollowerDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

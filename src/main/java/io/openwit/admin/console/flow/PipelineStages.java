@@ -1,9 +1,9 @@
 package io.openwit.admin.console.flow;
 
 import io.openwit.base.model.TenantId;
-import io.openwit.follower.FollowerDescription;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.wal.Wal;
+import io.openwit.wal.follower.FollowerDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.openwit.config.DraftRulesReader;
 import io.openwit.config.rules.DryRunOutputReport;
 import io.openwit.config.rules.GatewayConfigFactory;
 import io.openwit.config.rules.RowRulesReader;
-import io.openwit.follower.output.OutputSettings;
+import io.openwit.feature.output.OutputSettings;
 import io.openwit.gateway.DryRun;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.openwit.admin.console.tail;
 import io.openwit.admin.console.DisplayedTelemetryRow;
 import io.openwit.admin.console.tail.TailCursorCodec.Place;
 import io.openwit.base.model.MalformedBatchException;
-import io.openwit.follower.handoff.select.ServiceNameCondition;
+import io.openwit.handoff.select.ServiceNameCondition;
 import io.openwit.wal.WalTailReader;
 import io.openwit.wal.WalTailReader.Content;
 import io.openwit.wal.WalTailReader.Seen;

@@ -1,6 +1,6 @@
 package io.openwit.admin.console.tail;
 
-import io.openwit.follower.handoff.select.DictionaryColumnMatcher;
+import io.openwit.handoff.select.DictionaryColumnMatcher;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.DecodedColumn;
 import java.util.ArrayList;

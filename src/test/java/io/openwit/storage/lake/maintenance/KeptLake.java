@@ -12,7 +12,7 @@ import io.openwit.base.objects.ObjectStore;
 import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.telemetry.LakeMetrics;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SteppedStore.Rows;

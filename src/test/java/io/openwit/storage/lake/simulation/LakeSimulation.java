@@ -11,7 +11,7 @@ import io.openwit.base.objects.ObjectUrl;
 import io.openwit.base.postgres.MetadataDatabase;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
-import io.openwit.follower.handoff.TestClocks;
+import io.openwit.handoff.TestClocks;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

@@ -4,7 +4,7 @@ import io.openwit.base.model.BatchCopy;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Signal;
-import io.openwit.follower.handoff.otlp.OtlpRequestWriter;
+import io.openwit.feature.otlp.OtlpRequestWriter;
 import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.RandomRows;
 import java.nio.ByteBuffer;

@@ -1,0 +1,59 @@
+package io.openwit.archive;
+
+import static io.openwit.base.keys.ConfigValueType.BOOLEAN;
+import static io.openwit.base.keys.ConfigValueType.MIB;
+import static io.openwit.base.keys.ConfigValueType.TIB;
+import static io.openwit.base.keys.ConfigValueType.choice;
+import static io.openwit.base.keys.ConfigValueType.integer;
+import static io.openwit.base.keys.ConfigValueType.optional;
+import static io.openwit.base.keys.ConfigValueType.size;
+import static io.openwit.base.objects.ObjectStoreSettings.OBJECT_URL;
+
+import io.openwit.archive.ArchiveConfig.OnLag;
+import io.openwit.base.keys.Config;
+import io.openwit.base.keys.ConfigKey;
+import io.openwit.base.keys.ConfigKeySection;
+import io.openwit.base.objects.ObjectUrl;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The keys for the archive.
+public final class ArchiveSettings {
+    public static final ConfigKeySection SECTION = new ConfigKeySection();
+
+    public static final ConfigKey<Boolean> ARCHIVE_ENABLED = SECTION.key(
+            "archive.enabled", BOOLEAN, true,
+            "whether the archive is written");
+    public static final ConfigKey<Optional<ObjectUrl>> ARCHIVE_URL = SECTION.key(
+            "archive.url", optional(OBJECT_URL), Optional.empty(),
+            "s3://BUCKET/PATH or file:///PATH; with it, the node also copies its archive there, within about a minute");
+    public static final ConfigKey<Integer> ARCHIVE_DAYS = SECTION.key(
+            "archive.retention.days", integer(1, 36_500), 7, "days that the archive keeps");
+    public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_BYTES = SECTION.key(
+            "archive.retention.max_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
+            "largest size of the archive; beyond it the oldest files are evicted, unless they wait for archive.url; by"
+                    + " default a fifth of the volume");
+    public static final ConfigKey<Optional<Long>> ARCHIVE_MAX_LAG = SECTION.key(
+            "archive.max_lag_bytes", optional(size(MIB, 1024 * TIB)), Optional.empty(),
+            "bytes of the WAL that the archive may lag behind before archive.on_lag applies; by default half of"
+                    + " processing.wal.max_bytes");
+    public static final ConfigKey<OnLag> ARCHIVE_ON_LAG = SECTION.key(
+            "archive.on_lag", choice(OnLag.class), OnLag.GAP,
+            "gap: the archive skips batches and records which ones; backpressure: the WAL keeps them, and requests are"
+                    + " throttled when it is full");
+
+    private ArchiveSettings() {}
+
+    /// @param walBytes the limit of the WAL
+    public static ArchiveConfig read(Config config, Path dir, long volumeBytes, long walBytes) {
+        return new ArchiveConfig(
+                dir,
+                config.get(ARCHIVE_DAYS),
+                config.get(ARCHIVE_MAX_BYTES).orElse(Math.max(1, volumeBytes / 5)),
+                ArchiveConfig.DEFAULT_FILE_BYTES,
+                ArchiveConfig.DEFAULT_MAX_OPEN_FILES,
+                ArchiveConfig.DEFAULT_MAX_STREAMS,
+                config.get(ARCHIVE_MAX_LAG).orElse(walBytes / 2),
+                config.get(ARCHIVE_ON_LAG));
+    }
+}

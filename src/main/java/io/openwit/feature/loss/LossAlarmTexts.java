@@ -1,0 +1,123 @@
+package io.openwit.feature.loss;
+
+import io.openwit.feature.loss.LostBatchCounter.Copy;
+import io.openwit.handoff.NamedStorageEndpoint;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/// The words of the alarms: what is missing, and the command that brings it back.
+///
+/// @param lostArchive see [LossWatchIngestNode.Start#lostArchive]
+/// @param isArchiving whether the archive is switched on
+record LossAlarmTexts(LossWatchIngestNode node, Optional<String> lostArchive, boolean isArchiving) {
+    private static final String FORGOTTEN = "Postgres has forgotten batches of this loss";
+
+    String of(LostBatchRange loss, LostBatchCounter counter) {
+        return (loss.subject().equals(LostBatchRange.WAL) ? neverStored(counter) : lostByStorage(loss, counter))
+                + (loss.isPartial() ? "; " + FORGOTTEN + ", so more rows may be missing" : "");
+    }
+
+    /// For a count that is not finished.
+    String early(LostBatchCounter counter) {
+        return "storage " + (counter.isCertain() ? "lacks" : "may lack") + " " + counter.rows()
+                + " or more acknowledged rows of this node (" + counter.details() + "); the node is still counting, and"
+                + " then names the command that brings them back";
+    }
+
+    /// For a loss of which Postgres lists no missing batch, but has forgotten some.
+    static String forgotten(LostBatchRange loss) {
+        return "acknowledged rows that arrived from " + loss.from() + " to " + loss.to() + " or earlier were missing in"
+                + " storage; " + FORGOTTEN + ", so the node cannot tell whether they are back";
+    }
+
+    private String neverStored(LostBatchCounter counter) {
+        String options = destinations().stream().map(this::option).collect(Collectors.joining(" ")) + access();
+        return (counter.isCertain() ? "" : "up to ") + counter.rows()
+                + " acknowledged rows never reached storage, because"
+                + " this node started with an empty or older disk (" + counter.details() + ")"
+                + (counter.isCertain() ? "" : "; storage has not confirmed the number")
+                + "; if the earlier disk can still be read, send them with `openwit wal replay OLD_DATA_DIR " + options
+                + "`; otherwise "
+                + node.archive().shipped().map(this::uploadedOfWal).orElse(
+                        "nothing can bring them back" + (isArchiving ? "; " + archiveOfEarlierDisk() : ""));
+    }
+
+    private String uploadedOfWal(String folder) {
+        return "send those that it has shipped to the bucket with " + destinations().stream()
+                .map(to -> restoreFrom(folder, to) + access() + "`")
+                .collect(Collectors.joining(" and "));
+    }
+
+    /// The beginning of the command. The configuration has the keys of the bucket.
+    private String restoreFrom(String folder, NamedStorageEndpoint to) {
+        return "`openwit archive restore " + quoted(folder) + " --config FILE " + option(to);
+    }
+
+    private String archiveOfEarlierDisk() {
+        return lostArchive
+                .map(held -> "the archive went with that disk: " + held)
+                .orElse("the archive of all batches that this disk lacks went with that disk");
+    }
+
+    private String lostByStorage(LostBatchRange loss, LostBatchCounter counter) {
+        NamedStorageEndpoint to = destination(loss.subject());
+        StringBuilder text = new StringBuilder("storage at " + to.endpoint() + " lacks " + counter.rows()
+                + " rows that it had acknowledged to this node, probably because it started with an empty or older"
+                + " disk, or without its lake.warehouse (" + counter.details() + ")");
+        if (!loss.hasBeginning()) {
+            text.append("; Postgres lists no earlier batch, so older rows would be missing too");
+        }
+        String rest = (loss.hasBeginning() ? " --from " + counter.from() : "") + access() + "`";
+        if (counter.rows(Copy.THIS_ARCHIVE) > 0) {
+            text.append("; send " + share(counter, Copy.THIS_ARCHIVE) + " again with `openwit archive restore "
+                    + quoted(node.directory()) + " --endpoint " + quoted(to.endpoint()) + rest);
+        }
+        Optional<String> fromBucket = node.archive().shipped().map(folder -> restoreFrom(folder, to) + rest);
+        if (counter.rows(Copy.EARLIER_DISK) > 0) {
+            String share = share(counter, Copy.EARLIER_DISK);
+            String fromDisk = "if it can still be read, use `openwit archive restore OLD_DATA_DIR " + option(to) + rest;
+            text.append(fromBucket
+                    .map(restore -> "; an earlier disk of this node has archived " + share + ": send those that it has"
+                            + " shipped to the bucket with " + restore + "; only that disk has the rest: " + fromDisk)
+                    .orElse("; only an earlier disk of this node has archived " + share + ": " + fromDisk
+                            + "; otherwise nothing can bring these back; " + archiveOfEarlierDisk()));
+        }
+        if (counter.rows(Copy.NOWHERE) > 0) {
+            String share = share(counter, Copy.NOWHERE);
+            text.append(fromBucket
+                    .map(restore -> "; this disk has deleted the days of " + share + ": send those that the bucket"
+                            + " still has with " + restore + "; only a backup of storage has the rest")
+                    .orElse("; only a backup of storage can bring " + share + " back, because the archive "
+                            + (isArchiving ? "has deleted their days" : "is switched off")));
+        }
+        return text.toString();
+    }
+
+    private static String share(LostBatchCounter counter, Copy copy) {
+        return counter.rows(copy) == counter.rows() ? "them" : counter.rows(copy) + " of them";
+    }
+
+    /// Names one of several endpoints, because an earlier disk may know it by another address.
+    private String option(NamedStorageEndpoint to) {
+        return "--endpoint " + quoted(destinations().size() == 1 ? to.endpoint() : to);
+    }
+
+    private String access() {
+        return node.options().stream().map(word -> " " + quoted(word)).collect(Collectors.joining());
+    }
+
+    /// One word for a POSIX shell.
+    private static String quoted(Object word) {
+        String text = word.toString();
+        return text.matches("[\\w./:=+@,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+
+    private NamedStorageEndpoint destination(String follower) {
+        return destinations().stream().filter(to -> to.follower().equals(follower)).findFirst().orElseThrow();
+    }
+
+    private List<NamedStorageEndpoint> destinations() {
+        return node.endpoints().stream().map(LossWatchStorageEndpoint::to).toList();
+    }
+}

@@ -1,0 +1,114 @@
+package io.openwit.feature.loss;
+
+import io.openwit.base.disk.ChecksummedTextFormat;
+import io.openwit.base.disk.DamagedFileException;
+import io.openwit.base.disk.Disk;
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/// The alarms of lost rows. Each has a note, `losses/SUBJECT.missing`, so that the alarm is back after a restart even
+/// without Postgres and storage. The operator deletes the note to accept the loss. Owned by the thread of its
+/// watch.
+final class LossAlarms {
+    private static final String KIND = "loss";
+    private static final String SUFFIX = ".missing";
+
+    private final Disk disk;
+    private final Path directory;
+    private final Alarms alarms;
+    private final Function<String, Alarm> alarmOf;
+
+    /// The text of each note, by subject.
+    private final Map<String, String> notes = new TreeMap<>();
+
+    /// Raises the alarms of the notes in the directory.
+    ///
+    /// @param alarmOf gives the alarm of a subject
+    LossAlarms(Disk disk, Path directory, Alarms alarms, Function<String, Alarm> alarmOf) throws IOException {
+        this.alarmOf = alarmOf;
+        this.disk = disk;
+        this.directory = directory;
+        this.alarms = alarms;
+        for (String name : disk.listIfExists(directory)) {
+            if (name.endsWith(SUFFIX)) {
+                String subject = name.substring(0, name.length() - SUFFIX.length());
+                read(subject).ifPresent(text -> notes.put(subject, text));
+            }
+        }
+        notes.forEach((subject, text) -> show(subject, withAcceptance(subject, text)));
+    }
+
+    private Optional<String> read(String subject) throws IOException {
+        try {
+            return ChecksummedTextFormat.read(disk, note(subject), KIND, lines -> String.join(" ", lines));
+        } catch (DamagedFileException e) {
+            return Optional.of("rows are missing, and their description is lost: " + e.getMessage());
+        }
+    }
+
+    /// Raises or updates the alarm, and then writes its note.
+    void raise(String subject, String text) throws IOException {
+        if (!text.equals(notes.get(subject))) {
+            show(subject, withAcceptance(subject, text));
+            disk.createDirectories(directory);
+            disk.replace(note(subject), ChecksummedTextFormat.encode(KIND, List.of(text)));
+            notes.put(subject, text);
+        }
+    }
+
+    /// Raises the alarm of a subject for another one too, unless that has a note already.
+    void copy(String subject, String other) throws IOException {
+        String text = notes.get(subject);
+        if (text != null && !notes.containsKey(other)) {
+            raise(other, text);
+        }
+    }
+
+    /// Raises the alarm for a count that is not finished, unless it has a note already.
+    void raiseEarly(String subject, String text) {
+        if (!notes.containsKey(subject)) {
+            show(subject, text);
+        }
+    }
+
+    /// Ends the alarm, and deletes its note.
+    void clear(String subject) throws IOException {
+        if (notes.containsKey(subject)) {
+            disk.deleteDurably(note(subject));
+            notes.remove(subject);
+        }
+        alarms.clear(alarmOf.apply(subject), subject);
+    }
+
+    /// Ends the alarms whose notes the operator has deleted.
+    void clearDeleted() throws IOException {
+        for (String subject : List.copyOf(notes.keySet())) {
+            if (!disk.exists(note(subject))) {
+                clear(subject);
+            }
+        }
+    }
+
+    boolean hasNote(String subject) {
+        return notes.containsKey(subject);
+    }
+
+    private String withAcceptance(String subject, String text) {
+        return text + "; to accept the loss, delete " + note(subject);
+    }
+
+    private void show(String subject, String detail) {
+        alarms.raise(alarmOf.apply(subject), subject, detail);
+    }
+
+    private Path note(String subject) {
+        return directory.resolve(subject + SUFFIX);
+    }
+}

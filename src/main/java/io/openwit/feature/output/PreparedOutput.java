@@ -1,0 +1,52 @@
+package io.openwit.feature.output;
+
+import io.openwit.base.process.StepperThreads;
+import io.openwit.base.process.Wiring;
+import io.openwit.base.reload.InvalidConfigFileException;
+import io.openwit.base.reload.WatchedConfigFiles;
+import io.openwit.base.tls.ClientTls;
+import io.openwit.base.tls.NodeCertificates;
+import io.openwit.feature.otlp.OtlpBackendConfig;
+import java.util.Optional;
+
+/// An output whose files with headers and certificates have been read. Nothing of it is open or on the disk yet.
+final class PreparedOutput {
+    final OutputConfigEntry entry;
+    final OutputConfig config;
+    final Optional<ClientTls> tls;
+
+    /// Apart from those of the node, so that they end with the output.
+    private final NodeCertificates certificates;
+
+    private final Optional<WatchedConfigFiles<OtlpBackendConfig>> headers;
+
+    PreparedOutput(Wiring wiring, OutputSource source, OutputConfigEntry entry) throws InvalidConfigFileException {
+        this.entry = entry;
+        config = source.settings(entry);
+        certificates = new NodeCertificates(wiring.clocks(), wiring.telemetry());
+        tls = config.usesTls() ? Optional.of(certificates.client(config.tls())) : Optional.empty();
+        headers = switch (config.backend()) {
+            case OutputConfig.Backend.Otlp(OtlpBackendConfig started) -> source.headers(entry, started);
+            case OutputConfig.Backend.Flight _ -> Optional.empty();
+        };
+    }
+
+    /// The settings with the headers that the file has at present.
+    OtlpBackendConfig current(OtlpBackendConfig started) {
+        return headers.map(WatchedConfigFiles::current).orElse(started);
+    }
+
+    /// Begins to read the files again when they change.
+    void watch(StepperThreads.Group threads) {
+        headers.ifPresent(file -> threads.start("headers-file-" + config.name(), file));
+        if (tls.isPresent()) {
+            threads.start("certificates-" + config.name(), certificates);
+        }
+    }
+
+    /// Call this when the files are not watched any more.
+    void clearAlarms() {
+        headers.ifPresent(WatchedConfigFiles::clearAlarm);
+        certificates.clearAlarms();
+    }
+}

@@ -1,5 +1,0 @@
-/// Runs the archive on the disk and its copy in a bucket as one follower of a node.
-@NullMarked
-package io.openwit.follower.archive.run;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Keeps the batches that storage or an output has rejected, and sends them again.
-@NullMarked
-package io.openwit.follower.deadletter;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The handoff to an Arrow Flight endpoint. Read [FlightHandoff] first.
-@NullMarked
-package io.openwit.follower.handoff.flight;
-
-import org.jspecify.annotations.NullMarked;

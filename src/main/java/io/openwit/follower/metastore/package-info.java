@@ -1,5 +1,0 @@
-/// Follows the WAL and writes batch ids, positions and states to Postgres. Acknowledgements never wait for it.
-@NullMarked
-package io.openwit.follower.metastore;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/// The one loop that sends batches again. Read [Resend] first.
-///
-/// The sources are `WalReplay` in `output`, `ArchiveRestore` in `restore`, `WalCopyReplay` in `copy`, and
-/// `DeadLetterResender` in `deadletter`.
-@NullMarked
-package io.openwit.follower.resend;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,35 @@
+package io.openwit.wal.follower;
+
+import io.openwit.base.telemetry.Alarm;
+import io.openwit.base.telemetry.Alarms;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The labels and alarms with which the console shows one cursor of a [FollowerService].
+///
+/// @param name also the name of its loop
+/// @param kind such as `output` or `archive`
+/// @param receiver what the follower delivers to, as the subject of a sentence
+/// @param target the address that it sends to, without secrets; null if it has none
+/// @param holdsWal whether its backlog can fill the WAL, because it never skips batches
+/// @param failures the alarms that can say why it stands still, the most telling one first
+/// @param subject of these alarms
+public record FollowerDescription(
+        String name, String kind, String receiver, @Nullable String target, boolean holdsWal, List<Alarm> failures,
+        String subject) {
+    /// The kind that sends to storage.
+    public static final String HANDOFF = "handoff";
+
+    /// The kind that sends to an output. Its backlog also counts the rows that it does not select, or has sent already.
+    public static final String OUTPUT = "output";
+
+    public boolean isToStorage() {
+        return kind.equals(HANDOFF);
+    }
+
+    /// The alarm that says why this follower stands still; empty if there is none.
+    public Optional<Alarm> failure(Alarms alarms) {
+        return failures.stream().filter(alarm -> alarms.isRaised(alarm, subject)).findFirst();
+    }
+}

@@ -1,5 +1,0 @@
-/// The ingest node: admits batches, finds duplicates, appends batches to the WAL and answers them.
-@NullMarked
-package io.openwit.wal.ingest;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-/// Converts the bulk requests and single documents of Elasticsearch's clients to OTLP. Read [ElasticsearchTranscoder]
-/// first.
-@NullMarked
-package io.openwit.wire.elasticsearch;
-
-import org.jspecify.annotations.NullMarked;

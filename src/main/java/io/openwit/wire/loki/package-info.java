@@ -1,6 +1,0 @@
-/// Converts a Loki push to OTLP. [LokiProtobufTranscoder] reads protobuf, [LokiJsonTranscoder] reads JSON, and
-/// [LokiStreamOtlpWriter] writes the streams of both.
-@NullMarked
-package io.openwit.wire.loki;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,21 @@
+package io.openwit.bulk;
+
+import io.openwit.base.model.AsyncBatchConsumer;
+import io.openwit.base.model.Batch;
+import io.openwit.base.model.BatchConsumer;
+import io.openwit.base.model.Outcome;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/// Lets a test play an ingest node with code that blocks.
+record ThreadPerBatch(BatchConsumer node, Executor threads) implements AsyncBatchConsumer {
+    @Override
+    public Outcome consume(Batch batch) {
+        return node.consume(batch);
+    }
+
+    @Override
+    public void submit(Batch batch, Consumer<Outcome> answer) {
+        threads.execute(() -> answer.accept(consume(batch)));
+    }
+}
