@@ -180,7 +180,7 @@ public final class ProcessLog {
 
         @Override
         public String format(LogRecord record) {
-            return time(record) + ' ' + record.getLevel().getName() + ' ' + logger(record) + ' '
+            return time(record) + ' ' + record.getLevel().getName() + ' ' + LoggerNames.of(record) + ' '
                     + TerminalEscaper.line(message(record).replaceAll("[\\r\\n]+", " ")) + '\n'
                     + TerminalEscaper.lines(stackTrace(record));
         }
@@ -219,16 +219,6 @@ public final class ProcessLog {
                 thrown.printStackTrace(new PrintWriter(trace, true));
             }
             return trace.toString();
-        }
-
-        /// The name without OpenWit's base package. Names of other packages are cut to their last two parts.
-        static String logger(LogRecord record) {
-            String name = String.valueOf(record.getLoggerName());
-            if (name.startsWith("io.openwit.")) {
-                return name.substring("io.openwit.".length());
-            }
-            int last = name.lastIndexOf('.');
-            return name.substring(name.lastIndexOf('.', last - 1) + 1);
         }
     }
 

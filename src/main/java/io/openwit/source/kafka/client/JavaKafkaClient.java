@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Apache's own client. Not thread-safe.
 final class JavaKafkaClient implements KafkaClient {
-    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.JavaKafkaClient");
+    private static final Logger LOG = Logger.getLogger(JavaKafkaClient.class.getName());
 
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(5);

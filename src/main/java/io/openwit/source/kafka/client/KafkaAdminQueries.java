@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It uses Apache's admin client, which connects with the first query. Not thread-safe.
 final class KafkaAdminQueries implements BrokerQueries, AutoCloseable {
-    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.KafkaAdminQueries");
+    private static final Logger LOG = Logger.getLogger(KafkaAdminQueries.class.getName());
 
     /// The admin client logs each attempt to connect, and the source reports the trouble already.
     private static final String MAX_RECONNECT_MILLIS = "60000";

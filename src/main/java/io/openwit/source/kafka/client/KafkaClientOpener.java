@@ -23,7 +23,7 @@ public enum KafkaClientOpener {
     LIBRDKAFKA,
     JAVA;
 
-    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.KafkaClientOpener");
+    private static final Logger LOG = Logger.getLogger(KafkaClientOpener.class.getName());
 
     /// How long a new topic waits at most before it is read. The default of both clients is 5 minutes.
     private static final String NEW_TOPICS_MILLIS = "30000";

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// librdkafka through the foreign-function interface. The node reads records in the library's memory. Not thread-safe.
 final class LibrdkafkaClient implements KafkaClient {
-    private static final Logger LOG = Logger.getLogger("io.openwit.source.kafka.LibrdkafkaClient");
+    private static final Logger LOG = Logger.getLogger(LibrdkafkaClient.class.getName());
 
     /// Records of one poll.
     private static final int MAX_RECORDS = 1_000;
