@@ -8,25 +8,30 @@ public final class JsonStrings {
 
     /// Escapes only the characters that JSON forbids in a string.
     public static StringBuilder append(StringBuilder out, String text) {
-        return append(out, text, false);
+        return append(out, text, Character.MAX_VALUE, true);
     }
 
     /// Writes each character outside printable ASCII as its code, so that a client's text can neither begin a line in
     /// a log nor control a terminal.
     public static StringBuilder appendAscii(StringBuilder out, String text) {
-        return append(out, text, true);
+        return append(out, text, '~', false);
     }
 
-    private static StringBuilder append(StringBuilder out, String text, boolean onlyAscii) {
+    /// As [#appendAscii], but with the short escapes of line ends and tabs, which keep a stack trace readable.
+    public static StringBuilder appendAsciiLines(StringBuilder out, String text) {
+        return append(out, text, '~', true);
+    }
+
+    private static StringBuilder append(StringBuilder out, String text, char lastPlain, boolean hasShortEscapes) {
         out.append('"');
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c == '"' || c == '\\') {
                 out.append('\\').append(c);
-            } else if (c >= ' ' && (c <= '~' || !onlyAscii)) {
+            } else if (c >= ' ' && c <= lastPlain) {
                 out.append(c);
             } else {
-                out.append(onlyAscii ? unicodeEscape(c) : controlEscape(c));
+                out.append(hasShortEscapes ? controlEscape(c) : unicodeEscape(c));
             }
         }
         return out.append('"');

@@ -2,7 +2,7 @@ package io.openwit.base.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.HexFormat;
+import io.openwit.base.model.JsonStrings;
 import java.util.logging.Formatter;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
@@ -46,22 +46,8 @@ final class JsonLogFormatter extends Formatter {
     }
 
     private static void field(StringBuilder line, String name, String value) {
-        line.append(line.isEmpty() ? "{\"" : ",\"").append(name).append("\":\"");
+        line.append(line.isEmpty() ? "{\"" : ",\"").append(name).append("\":");
         // Half of a surrogate pair is no character, and some readers refuse it.
-        for (char next : new String(value.getBytes(UTF_8), UTF_8).toCharArray()) {
-            switch (next) {
-                case '"', '\\' -> line.append('\\').append(next);
-                case '\n' -> line.append("\\n");
-                case '\t' -> line.append("\\t");
-                default -> {
-                    if (next < ' ' || next > '~') {
-                        line.append("\\u").append(HexFormat.of().toHexDigits(next));
-                    } else {
-                        line.append(next);
-                    }
-                }
-            }
-        }
-        line.append('"');
+        JsonStrings.appendAsciiLines(line, new String(value.getBytes(UTF_8), UTF_8));
     }
 }
