@@ -14,8 +14,8 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import java.io.ByteArrayOutputStream;
@@ -104,8 +104,8 @@ sealed interface AppendResponse {
                 }
                 yield ACCEPTED;
             }
-            case Answer(Rejected(Refusal refusal, String detail)) -> {
-                out.writeEnum(REJECTED_REFUSAL, number(refusal));
+            case Answer(Rejected(Cause cause, String detail)) -> {
+                out.writeEnum(REJECTED_REFUSAL, number(cause));
                 out.writeString(REJECTED_DETAIL, cut(detail));
                 yield REJECTED;
             }
@@ -182,8 +182,8 @@ sealed interface AppendResponse {
         return values.isEmpty() ? absent : values.getLast();
     }
 
-    private static int number(Refusal refusal) {
-        return switch (refusal) {
+    private static int number(Cause cause) {
+        return switch (cause) {
             case MALFORMED -> 1;
             case UNAUTHENTICATED -> 2;
             case FORBIDDEN -> 3;
@@ -191,10 +191,10 @@ sealed interface AppendResponse {
         };
     }
 
-    private static Refusal refusal(long number) throws MalformedBatchException {
-        for (Refusal refusal : Refusal.values()) {
-            if (number(refusal) == number) {
-                return refusal;
+    private static Cause refusal(long number) throws MalformedBatchException {
+        for (Cause cause : Cause.values()) {
+            if (number(cause) == number) {
+                return cause;
             }
         }
         throw new MalformedBatchException("bulk response: unknown refusal " + number);

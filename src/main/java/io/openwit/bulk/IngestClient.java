@@ -14,8 +14,8 @@ import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.RowMask;
@@ -60,7 +60,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
 
     /// A member that has been connected raises the alarm only after it has been away for this long. If it was stopped,
     /// gossip tells that sooner, and this client is closed.
-    static final Duration GOODBYE = Duration.ofSeconds(3);
+    static final Duration ALARM_DELAY = Duration.ofSeconds(3);
 
     private static final int MAX_RESPONSE_BYTES = 1 << 16;
 
@@ -80,10 +80,10 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     private volatile boolean closed;
 
     /// Whether the node did not answer a batch in time. Until it answers one, batches are sent to it one at a time.
-    private volatile boolean doubtful;
+    private volatile boolean isHalfOpen;
 
     private volatile long connectedNanos;
-    private final AtomicBoolean trying = new AtomicBoolean();
+    private final AtomicBoolean hasTrialInFlight = new AtomicBoolean();
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
@@ -167,7 +167,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         long bytes = AppendRequest.bytesOf(batch);
         if (bytes > AppendRequest.MAX_BYTES) {
             return new Rejected(
-                    Refusal.TOO_LARGE, "a batch of " + bytes + " bytes is more than " + AppendRequest.MAX_BYTES);
+                    Cause.TOO_LARGE, "a batch of " + bytes + " bytes is more than " + AppendRequest.MAX_BYTES);
         }
         // After a failed attempt only the thread that connects waits. All others answer Unavailable at once.
         IngestClientStream live = liveStream(failures > 0 ? 0 : config.connectTimeout().toNanos());
@@ -175,8 +175,8 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
             return new Unavailable("ingest node " + config.address() + " cannot be reached: " + failure);
         }
         // A batch that waits for a node that hangs holds memory that batches for other nodes need.
-        boolean isTry = doubtful && !live.isAnswering();
-        if (isTry && !trying.compareAndSet(false, true)) {
+        boolean isTrial = isHalfOpen && !live.isAnswering();
+        if (isTrial && !hasTrialInFlight.compareAndSet(false, true)) {
             return new Unavailable(
                     "ingest node " + config.address() + " does not answer, and is tried with one batch at a time");
         }
@@ -186,8 +186,8 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
             return outcome;
         } finally {
             noteHealth(live);
-            if (isTry) {
-                trying.set(false);
+            if (isTrial) {
+                hasTrialInFlight.set(false);
             }
         }
     }
@@ -211,11 +211,11 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
             return; // a late answer of an earlier stream says nothing about this one
         }
         if (used.isSilent()) {
-            doubtful = true;
+            isHalfOpen = true;
             raiseAlarm("ingest node " + config.address() + " is connected and has not answered for "
                     + config.answerTimeout().toMillis() + " ms: it is tried with one batch at a time");
-        } else if (doubtful && used.isAnswering()) {
-            doubtful = false;
+        } else if (isHalfOpen && used.isAnswering()) {
+            isHalfOpen = false;
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
     }
@@ -254,8 +254,9 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     /// Opens a stream if there is none and the pause is over. This takes at most the connect timeout.
     @Override
     public boolean step() {
-        if (doubtful && !trying.get() && connected() && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
-            doubtful = false;
+        if (isHalfOpen && !hasTrialInFlight.get() && connected()
+                && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
+            isHalfOpen = false;
             // No batch has waited for an answer since.
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
@@ -384,7 +385,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         connectedNanos = clocks.monotonicNanos();
         stream = fresh;
         telemetry.metrics().bulkConnects.labelValues(config.address(), "connected").inc();
-        if (!doubtful) {
+        if (!isHalfOpen) {
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
         LOG.log(Level.INFO, "ingest node connected: address={0} node={1}", new Object[] {
@@ -404,7 +405,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         telemetry.metrics().bulkConnects.labelValues(config.address(), "failed").inc();
         boolean mayHaveBeenStopped = config.node().isPresent()
                 && hello != null
-                && clocks.monotonicNanos() - firstFailureNanos < GOODBYE.toNanos();
+                && clocks.monotonicNanos() - firstFailureNanos < ALARM_DELAY.toNanos();
         if (!mayHaveBeenStopped) {
             raiseAlarm(why);
         }

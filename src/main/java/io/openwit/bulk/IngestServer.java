@@ -14,8 +14,8 @@ import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.UnknownBatchVersionException;
@@ -284,7 +284,7 @@ public final class IngestServer implements AutoCloseable {
                         gateway + ": " + why + "; upgrade the older of them");
                 answer.accept(new Answer(new Unavailable(why)));
             } catch (MalformedBatchException e) {
-                answer.accept(new Answer(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()))));
+                answer.accept(new Answer(new Rejected(Cause.MALFORMED, String.valueOf(e.getMessage()))));
             } catch (RuntimeException | Error e) {
                 // The gateway waits for an answer to this batch and to those after it, so a failure needs one too.
                 LOG.log(Level.SEVERE, "batch not taken: bytes=" + message.length, e);

@@ -7,8 +7,8 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -208,7 +208,7 @@ public final class DryRun {
             return withoutRows(e.outcome());
         }
         if (stored.isTooLarge) {
-            return withoutRows(new Rejected(Refusal.TOO_LARGE, DryRunTooLargeException.detail(MAX_STORED_BYTES)));
+            return withoutRows(new Rejected(Cause.TOO_LARGE, DryRunTooLargeException.detail(MAX_STORED_BYTES)));
         }
         return new Result(outcome, stored.request, List.copyOf(reasons.lines()),
                 corrected(telemetry.metrics(), request), worker.ruleOutcomes());

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 ///     and the header of the batch names them
 /// @param recordMillis the time of a Kafka record with log lines, since 1970. Lines without a time take it. 0 if there
 ///     is none
-/// @param apart whether the rows get batches of their own, so that no other request affects their outcome
+/// @param needsOwnBatch whether the rows get batches of their own, so that no other request affects their outcome
 /// @param source the source, as in the metric label: `grpc`, `http`, `kafka`
 /// @param trace the source ends it
 /// @param transcoder converts a body in [RequestEncoding#FOREIGN]
@@ -34,7 +34,7 @@ public record ExportRequest(
         @Nullable String idempotencyKey,
         @Nullable SourceRange record,
         long recordMillis,
-        boolean apart,
+        boolean needsOwnBatch,
         String source,
         RequestTrace trace,
         @Nullable Transcoder transcoder,
@@ -55,14 +55,14 @@ public record ExportRequest(
     /// The same request, whose body has another encoding.
     public ExportRequest in(RequestEncoding other) {
         return new ExportRequest(
-                caller, signal, other, body, idempotencyKey, record, recordMillis, apart, source, trace, transcoder,
-                recordAttributes);
+                caller, signal, other, body, idempotencyKey, record, recordMillis, needsOwnBatch, source, trace,
+                transcoder, recordAttributes);
     }
 
     /// The same request, whose rows get the attributes of their Kafka record.
     public ExportRequest with(byte[] attributes) {
-        return new ExportRequest(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source,
-                trace, transcoder, attributes);
+        return new ExportRequest(caller, signal, encoding, body, idempotencyKey, record, recordMillis, needsOwnBatch,
+                source, trace, transcoder, attributes);
     }
 
     /// The same request for a dry run, around a copy of its body.
@@ -77,12 +77,12 @@ public record ExportRequest(
         SourceRange all = Objects.requireNonNull(record);
         SourceRange some = new SourceRange(all.topic(), all.partition(), run.offset(from), run.offset(to - 1));
         long millis = encoding.isLines() ? run.timeMillis(from) : 0;
-        return new ExportRequest(caller, signal, encoding, values, null, some, millis, apart, source, trace, null,
-                run.attributes(from, to));
+        return new ExportRequest(caller, signal, encoding, values, null, some, millis, needsOwnBatch, source, trace,
+                null, run.attributes(from, to));
     }
 
     /// The same request with batches of its own.
-    ExportRequest alone() {
+    ExportRequest inOwnBatch() {
         return new ExportRequest(
                 caller, signal, encoding, body, idempotencyKey, record, recordMillis, true, source, trace, transcoder,
                 recordAttributes);
@@ -93,7 +93,7 @@ public record ExportRequest(
         return by == trace
                 ? this
                 : new ExportRequest(
-                        caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, by,
+                        caller, signal, encoding, body, idempotencyKey, record, recordMillis, needsOwnBatch, source, by,
                         transcoder, recordAttributes);
     }
 
@@ -106,10 +106,10 @@ public record ExportRequest(
             @Nullable String idempotencyKey,
             @Nullable SourceRange record,
             long recordMillis,
-            boolean apart,
+            boolean needsOwnBatch,
             String source) {
-        this(caller, signal, encoding, body, idempotencyKey, record, recordMillis, apart, source, RequestTrace.NONE,
-                null, RequestContext.NO_ATTRIBUTES);
+        this(caller, signal, encoding, body, idempotencyKey, record, recordMillis, needsOwnBatch, source,
+                RequestTrace.NONE, null, RequestContext.NO_ATTRIBUTES);
     }
 
     /// Creates a request that is not a Kafka record.

@@ -10,8 +10,8 @@ import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.KafkaRecordHolders;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.Stepper;
@@ -249,12 +249,12 @@ public final class Gateway implements AutoCloseable {
                     request,
                     "malformed",
                     new Rejected(
-                            Refusal.MALFORMED,
+                            Cause.MALFORMED,
                             "Idempotency-Key has more than " + ExportRequest.MAX_IDEMPOTENCY_KEY_BYTES + " bytes"));
         }
         if (OperatingSystem.CURRENT.mayConfuse(request.caller().tenant().value())) {
             return refused(request, "malformed", new Rejected(
-                    Refusal.MALFORMED, "file names ignore case on this system, so a tenant must have no capitals"));
+                    Cause.MALFORMED, "file names ignore case on this system, so a tenant must have no capitals"));
         }
         LongConsumer onDecoded;
         try {
@@ -272,7 +272,7 @@ public final class Gateway implements AutoCloseable {
             namer.answerLost();
         }
         PendingRequest pending =
-                new PendingRequest(again ? request.alone() : request, run, namer, again || run != null, onDecoded);
+                new PendingRequest(again ? request.inOwnBatch() : request, run, namer, again || run != null, onDecoded);
         if (shared.routes().get().areMany()) {
             pending.countIn(unanswered.of(request.caller().tenant(), request.signal(), request.source()));
         }

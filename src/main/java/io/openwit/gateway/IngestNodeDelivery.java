@@ -158,7 +158,7 @@ final class IngestNodeDelivery {
                     () -> new FailedDeliveryAttempts(inFlight.key, shared, refusals), IngestNodeDelivery::consume,
                     inFlight.first, inFlight.batch, inFlight.parts);
             Outcome outcome = delivery.deliver();
-            if (delivery.hasReleasedBatch()) {
+            if (delivery.mayReuseMemory()) {
                 shared.buffers().release(inFlight.batch.rows().array());
             }
             return outcome;
@@ -228,7 +228,7 @@ final class IngestNodeDelivery {
         int rows = OpenBatch.rowsOf(parts);
         switch (outcome) {
             case Accepted accepted -> rowCounter.accepted(key.signal(), key.source(), rows, accepted);
-            case Rejected rejected -> rowCounter.rejected(key.signal(), rejected.refusal().label(), rows);
+            case Rejected rejected -> rowCounter.rejected(key.signal(), rejected.cause().label(), rows);
             case Throttled _,Unavailable _ -> rowCounter.refused(key.signal(), key.source(), rows);
         }
         OpenBatch.answer(parts, outcome);

@@ -131,7 +131,7 @@ final class KafkaBatchDelivery {
     }
 
     /// Whether no attempt can still read the memory of the batch.
-    boolean hasReleasedBatch() {
+    boolean mayReuseMemory() {
         return inDoubt.isEmpty();
     }
 
@@ -192,7 +192,7 @@ final class KafkaBatchDelivery {
             shared.clocks().pause(jitter.around(COMMIT_BACKOFF.pauseNanos(state.waits)));
             return new Send(state.waits + 1);
         }
-        return switch (send.apply(to, new Batch(batch.header().exclusive(repeats), batch.rows()))) {
+        return switch (send.apply(to, new Batch(batch.header().allOrNothing(repeats), batch.rows()))) {
             case Accepted accepted -> accepted(accepted, batch.header().rows());
             case Rejected rejected -> new End(rejected);
             case Throttled refusal -> switch (refusal.reason()) {

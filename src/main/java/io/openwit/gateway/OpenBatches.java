@@ -94,10 +94,10 @@ final class OpenBatches {
     /// Returns the batch for a part: the open one, or a new one if it has no room.
     ///
     /// @param bytes size of the part's request as OTLP
-    /// @param apart whether the request needs its own batch
-    OpenBatch join(Key key, int bytes, boolean apart) {
+    /// @param needsOwnBatch whether the request needs its own batch
+    OpenBatch join(Key key, int bytes, boolean needsOwnBatch) {
         OpenBatch batch = open.get(key);
-        if (batch != null && (apart || !hasRoom(batch, bytes))) {
+        if (batch != null && (needsOwnBatch || !hasRoom(batch, bytes))) {
             close(batch);
             batch = null;
         }
@@ -108,7 +108,7 @@ final class OpenBatches {
             }
         }
         open.putLast(key, batch);
-        if (apart) {
+        if (needsOwnBatch) {
             batch.markFull();
         }
         return batch;
@@ -127,7 +127,7 @@ final class OpenBatches {
     }
 
     /// Creates a batch for a piece of a split part.
-    OpenBatch apart(Key key) {
+    OpenBatch openOwn(Key key) {
         OpenBatch batch = begin(key);
         batch.markFull();
         return batch;

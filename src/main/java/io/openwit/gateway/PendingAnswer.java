@@ -22,7 +22,7 @@ public final class PendingAnswer {
         return outcome;
     }
 
-    /// Known when the [#outcome] is, and only for a request that is [ExportRequest#apart].
+    /// Known when the [#outcome] is, and only for a request that [ExportRequest#needsOwnBatch].
     public FirstRejectedRows firstRejections() {
         return request == null ? FirstRejectedRows.NONE : request.firstRejections();
     }

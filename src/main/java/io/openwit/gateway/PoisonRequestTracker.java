@@ -2,8 +2,8 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.FailureText;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Unavailable;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -79,7 +79,7 @@ final class PoisonRequestTracker {
                 .whenComplete((_, _) -> keeping.set(false))
                 .thenApply(kept -> kept
                         ? new Rejected(
-                                Refusal.MALFORMED, "OpenWit failed on this request twice and keeps it as a dead letter")
+                                Cause.MALFORMED, "OpenWit failed on this request twice and keeps it as a dead letter")
                         : outcome);
     }
 }

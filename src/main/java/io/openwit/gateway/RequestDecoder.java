@@ -2,8 +2,8 @@ package io.openwit.gateway;
 
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.TenantId;
@@ -119,7 +119,7 @@ final class RequestDecoder {
                 reader.readJoined(transcoder.bytes(), records, inProgress);
             } catch (MalformedRequestException e) {
                 inProgress.abandon();
-                return new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage()));
+                return new Rejected(Cause.MALFORMED, String.valueOf(e.getMessage()));
             } finally {
                 reader.trim();
             }
@@ -162,7 +162,7 @@ final class RequestDecoder {
         int length = sent.body().length();
         Content content = RequestTranscoder.contentOf(sent, 0, length);
         ExportRequest request = content == Content.REQUEST ? sent : sent.in(RequestEncoding.NDJSON);
-        if (request.apart()
+        if (request.needsOwnBatch()
                 && (request.encoding() == RequestEncoding.NDJSON || request.encoding() == RequestEncoding.PROTOBUF)) {
             result.locateRejections();
         }
@@ -197,11 +197,11 @@ final class RequestDecoder {
             }
         } catch (LargeRequestException e) {
             inProgress.abandon();
-            return refused(request, Refusal.TOO_LARGE, e.getMessage());
+            return refused(request, Cause.TOO_LARGE, e.getMessage());
         } catch (MalformedRequestException e) {
             inProgress.abandon();
             if (request.record() != null) {
-                return refused(request, Refusal.MALFORMED, RecordFormatHint.explain(
+                return refused(request, Cause.MALFORMED, RecordFormatHint.explain(
                         request.encoding().topicFormat(), request.signal(), request.body().array(),
                         request.body().length(), String.valueOf(e.getMessage())));
             }
@@ -209,7 +209,7 @@ final class RequestDecoder {
                     ? emptyRequests.explain(request.signal(), bytes, 0, length, true, "")
                     : "";
             return otherSignal.isEmpty()
-                    ? refused(request, Refusal.MALFORMED, e.getMessage())
+                    ? refused(request, Cause.MALFORMED, e.getMessage())
                     : withoutRows(request, otherSignal);
         } catch (BodyRejectedException e) {
             inProgress.abandon();
@@ -313,9 +313,9 @@ final class RequestDecoder {
         return new RejectedRowSink.Rows(rejected, reason + missing, encoding, copy);
     }
 
-    private Outcome refused(ExportRequest request, Refusal refusal, @Nullable String detail) {
-        metrics.requestRefused(request.source(), request.caller().tenant(), refusal.label());
-        return new Rejected(refusal, String.valueOf(detail));
+    private Outcome refused(ExportRequest request, Cause cause, @Nullable String detail) {
+        metrics.requestRefused(request.source(), request.caller().tenant(), cause.label());
+        return new Rejected(cause, String.valueOf(detail));
     }
 
     /// Answers a request that could not be converted to protobuf for lack of room. It is rejected if its
@@ -323,7 +323,7 @@ final class RequestDecoder {
     private Outcome withoutRoom(ExportRequest request, NoBufferMemoryException e) {
         if (transcoder.neededBytes(request, e) > bufferBytes) {
             return refused(
-                    request, Refusal.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
+                    request, Cause.TOO_LARGE, "the request and its protobuf are larger than the buffer for requests");
         }
         metrics.requestRefused(request.source(), request.caller().tenant(), "overload");
         return shared.permits().throttled("the buffer for requests is full");

@@ -36,7 +36,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     private long routedHash;
 
     /// Whether the request needs its own batches.
-    private boolean apart;
+    private boolean needsOwnBatch;
 
     /// Set if the request is recognised only with what the rules have left out.
     private @Nullable RequestDedupName asSent;
@@ -65,7 +65,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         this.ordinals = ordinals;
         this.metrics = metrics;
         current = new @Nullable OpenPart[routes.nodes().size()];
-        apart = pending.request().apart();
+        needsOwnBatch = pending.request().needsOwnBatch();
     }
 
     PendingRequest pending() {
@@ -111,7 +111,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         int route = route(resourceHash);
         OpenPart part = current[route];
         if (part == null) {
-            part = beginPart(open.join(key(route), length, apart), 0);
+            part = beginPart(open.join(key(route), length, needsOwnBatch), 0);
             current[route] = part;
         }
         return columnsOf(part, resourceHash);
@@ -147,7 +147,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
         int route = route(resourceHash);
         OpenPart before = Objects.requireNonNull(current[route], "a part has no first piece");
         before.batch.markFull();
-        OpenPart part = beginPart(open.apart(key(route)), before.piece + 1);
+        OpenPart part = beginPart(open.openOwn(key(route)), before.piece + 1);
         current[route] = part;
         return columnsOf(part, resourceHash);
     }
@@ -203,7 +203,7 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     boolean standApart() {
         boolean before = parts.stream().allMatch(part -> part.rowsBefore == 0);
         restart();
-        apart = true;
+        needsOwnBatch = true;
         return before;
     }
 

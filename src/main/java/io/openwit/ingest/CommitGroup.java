@@ -16,7 +16,7 @@ final class CommitGroup {
     private static final int MAX_BATCHES = 1024;
 
     /// Small batches that are looked up together in the dedup windows, so that their cache misses overlap.
-    private static final int RUN = 16;
+    private static final int PREFETCH_BATCHES = 16;
 
     private final long maxFrameBytes;
     private final List<PendingWalAppend> batches = new ArrayList<>();
@@ -51,8 +51,8 @@ final class CommitGroup {
     /// @param stamp the time of this group, which decides which fingerprints are too old to match
     void deduplicate(Deduplicator deduplicator, WalClock.Stamp stamp) {
         deduplicator.moveTo(stamp.logAgeNanos());
-        for (int from = 0; from < batches.size(); from += RUN) {
-            int to = Math.min(from + RUN, batches.size());
+        for (int from = 0; from < batches.size(); from += PREFETCH_BATCHES) {
+            int to = Math.min(from + PREFETCH_BATCHES, batches.size());
             for (int i = from; i < to; i++) {
                 deduplicator.touch(batches.get(i).batch().header());
             }

@@ -38,7 +38,7 @@ final class Deduplicator implements AutoCloseable {
     private static final String REQUESTS = "requests";
 
     /// Rows that are loaded into the CPU cache together, so that their cache misses overlap.
-    static final int RUN = 64;
+    static final int PREFETCH_ROWS = 64;
 
     private static final long[] NONE = {};
 
@@ -139,8 +139,8 @@ final class Deduplicator implements AutoCloseable {
             }
         }
         if (withRows) {
-            for (int run = 0; run < header.rows(); run += RUN) {
-                restoreRows(frame, run, Math.min(run + RUN, header.rows()));
+            for (int first = 0; first < header.rows(); first += PREFETCH_ROWS) {
+                restoreRows(frame, first, Math.min(first + PREFETCH_ROWS, header.rows()));
             }
         }
     }
@@ -166,7 +166,7 @@ final class Deduplicator implements AutoCloseable {
     /// first of them is checked, so that their cache misses overlap. For a large batch, [#deduplicate] does this
     /// itself.
     void touch(BatchHeader header) {
-        if (header.rows() > RUN || !config.dedups(header.tenant())) {
+        if (header.rows() > PREFETCH_ROWS || !config.dedups(header.tenant())) {
             return;
         }
         salt = saltOf(header);
@@ -186,11 +186,11 @@ final class Deduplicator implements AutoCloseable {
         touched += rows.touch();
     }
 
-    /// Why an [exclusive][BatchHeader#isExclusive] batch must not be stored; null for any other batch.
+    /// Why an [all-or-nothing][BatchHeader#isAllOrNothing] batch must not be stored; null for any other batch.
     @Nullable
     Outcome refusal(BatchHeader header) {
         // A node that does not sync its WAL must not report rows as stored, so it removes the duplicates itself.
-        if (!header.isExclusive() || !config.wal().syncOnWrite()) {
+        if (!header.isAllOrNothing() || !config.wal().syncOnWrite()) {
             return null;
         }
         int known = recognise(header).count();
@@ -247,12 +247,12 @@ final class Deduplicator implements AutoCloseable {
 
     private int markDuplicateRows(BatchHeader header, int from, int to, RowMask recognised, long[] mask) {
         int duplicates = 0;
-        for (int run = from; run < to; run += RUN) {
-            int end = Math.min(run + RUN, to);
-            if (header.rows() > RUN) {
-                touchRows(header, run, end);
+        for (int first = from; first < to; first += PREFETCH_ROWS) {
+            int end = Math.min(first + PREFETCH_ROWS, to);
+            if (header.rows() > PREFETCH_ROWS) {
+                touchRows(header, first, end);
             }
-            for (int row = run; row < end; row++) {
+            for (int row = first; row < end; row++) {
                 if (recognised.contains(row) || isRepeated(header, row)) {
                     mask[row >>> 6] |= 1L << row;
                     duplicates++;

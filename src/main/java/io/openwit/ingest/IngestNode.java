@@ -9,7 +9,7 @@ import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.FingerprintKey;
 import io.openwit.base.model.NodeId;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.stepper.OnDemandStepper;
@@ -242,7 +242,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
         long frameBytes = maxFrameBytes(batch);
         if (frameBytes > wal.maxFrameBytes()) {
             return new Outcome.Rejected(
-                    Refusal.TOO_LARGE, "a batch of " + frameBytes + " bytes does not fit into a segment of the WAL");
+                    Cause.TOO_LARGE, "a batch of " + frameBytes + " bytes does not fit into a segment of the WAL");
         }
         TenantId tenant = batch.header().tenant();
         long queued = queue.bytes();
@@ -296,7 +296,7 @@ public final class IngestNode implements AsyncBatchConsumer, DuplicateLookup, Au
             return writeLoop.submitLookup(header);
         }
         // Kafka's records would wait for an answer to their claim.
-        return header.isExclusive() ? CompletableFuture.completedFuture(Optional.of(RowMask.NONE)) : NO_ANSWER;
+        return header.isClaim() ? CompletableFuture.completedFuture(Optional.of(RowMask.NONE)) : NO_ANSWER;
     }
 
     // --- identity

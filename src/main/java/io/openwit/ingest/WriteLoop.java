@@ -169,7 +169,7 @@ final class WriteLoop implements Stepper {
             // A node that drains writes no group, and its fingerprints must expire nevertheless.
             deduplicator.moveTo(wal.stamp().logAgeNanos());
         }
-        if (header.isExclusive()) {
+        if (header.isClaim()) {
             if (queue.sharesOffsetsWith(header)) {
                 answer.accept(Optional.empty()); // the answer would be outdated at once, so the gateway asks again
                 return;

@@ -1,8 +1,8 @@
 package io.openwit.source;
 
 import io.netty.buffer.ByteBuf;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import java.io.IOException;
@@ -143,9 +143,9 @@ public final class BodyReader {
             }
         } catch (LargeBodyException _) {
             throw new BodyRejectedException(new Rejected(
-                    Refusal.TOO_LARGE, "the value is larger than " + body.maxBytes() + " bytes after decompression"));
+                    Cause.TOO_LARGE, "the value is larger than " + body.maxBytes() + " bytes after decompression"));
         } catch (IOException e) {
-            throw new BodyRejectedException(new Rejected(Refusal.MALFORMED, String.valueOf(e.getMessage())));
+            throw new BodyRejectedException(new Rejected(Cause.MALFORMED, String.valueOf(e.getMessage())));
         }
     }
 

@@ -1,6 +1,6 @@
 package io.openwit.bulk;
 
-import static io.openwit.base.model.Outcome.Refusal.MALFORMED;
+import static io.openwit.base.model.Outcome.Rejected.Cause.MALFORMED;
 import static io.openwit.guards.Patience.HANG_LIMIT;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -417,7 +417,7 @@ class BulkTest {
         for (int i = 0; i < 3; i++) {
             assertThat(raw.next()).isInstanceOfSatisfying(Answer.class, answer -> assertThat(answer.outcome())
                     .isInstanceOfSatisfying(
-                            Rejected.class, rejected -> assertThat(rejected.refusal()).isEqualTo(MALFORMED)));
+                            Rejected.class, rejected -> assertThat(rejected.cause()).isEqualTo(MALFORMED)));
         }
         assertThat(raw.next()).isEqualTo(new Answer(new Accepted(7, 0, 0, "")));
     }

@@ -121,7 +121,7 @@ class HangingNodeTest {
         timeUntilFailing();
         assertThat(telemetry.alarms().standing()).isEmpty();
 
-        passedNanos.addAndGet(IngestClient.GOODBYE.toNanos());
+        passedNanos.addAndGet(IngestClient.ALARM_DELAY.toNanos());
         client.step();
         assertThat(telemetry.alarms().standing())
                 .containsOnlyKeys("ingest-node-unreachable:127.0.0.1:" + network.port());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
@@ -106,7 +106,7 @@ class BalanceTest {
         return switch (batch % 8) {
             case 0 -> FULL;
             case 1 -> new Unavailable("away");
-            case 2 -> new Rejected(Refusal.TOO_LARGE, "too large");
+            case 2 -> new Rejected(Cause.TOO_LARGE, "too large");
             default -> new Accepted(rows - 1, 1, 0, "");
         };
     }

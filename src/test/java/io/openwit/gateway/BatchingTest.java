@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -407,7 +407,7 @@ class BatchingTest {
         at.run();
         assertThat(malformed.outcome())
                 .isInstanceOfSatisfying(
-                        Rejected.class, rejected -> assertThat(rejected.refusal()).isEqualTo(Refusal.MALFORMED));
+                        Rejected.class, rejected -> assertThat(rejected.cause()).isEqualTo(Cause.MALFORMED));
 
         at.clocks.advance(LONGEST_WAIT);
         at.run();

@@ -9,8 +9,8 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -96,7 +96,7 @@ class DryRunTest {
                 ACME, Signal.LOGS, RequestEncoding.PROTOBUF, request, request.length, _ -> {}, all -> all);
 
         assertThat(result.outcome()).isInstanceOfSatisfying(Rejected.class, rejected -> {
-            assertThat(rejected.refusal()).isEqualTo(Refusal.TOO_LARGE);
+            assertThat(rejected.cause()).isEqualTo(Cause.TOO_LARGE);
             assertThat(rejected.detail()).contains("send fewer rows");
         });
     }

@@ -163,11 +163,12 @@ public final class GatewayFixture implements AutoCloseable {
 
     private Outcome export(
             byte[] request, TenantId tenant, String source, RequestEncoding encoding, @Nullable String key,
-            boolean apart) {
+            boolean needsOwnBatch) {
         try (RequestBody body = gateway.admission().newBody(tenant, source)) {
             body.write(request, 0, request.length);
             Caller caller = new Caller(tenant, "test", EnumSet.allOf(Signal.class));
-            return gateway.submit(new ExportRequest(caller, Signal.LOGS, encoding, body, key, null, 0, apart, source))
+            return gateway
+                    .submit(new ExportRequest(caller, Signal.LOGS, encoding, body, key, null, 0, needsOwnBatch, source))
                     .outcome()
                     .join();
         } catch (BodyRejectedException e) {

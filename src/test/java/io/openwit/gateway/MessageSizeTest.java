@@ -354,7 +354,7 @@ class MessageSizeTest {
         }
 
         assertThat(send(Signal.METRICS, request.build()))
-                .isInstanceOfSatisfying(Rejected.class, refused -> assertThat(refused.refusal())
-                        .isEqualTo(Outcome.Refusal.TOO_LARGE));
+                .isInstanceOfSatisfying(Rejected.class, refused -> assertThat(refused.cause())
+                        .isEqualTo(Outcome.Rejected.Cause.TOO_LARGE));
     }
 }

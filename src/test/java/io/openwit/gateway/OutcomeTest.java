@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
@@ -31,7 +31,7 @@ class OutcomeTest {
     private static final Accepted ACCEPTED = new Accepted(500, 0, 0, "");
     private static final Throttled THROTTLED = new Throttled(false, Duration.ofSeconds(2), "full");
     private static final Unavailable UNAVAILABLE = new Unavailable("away");
-    private static final Rejected REJECTED = new Rejected(Refusal.TOO_LARGE, "too large");
+    private static final Rejected REJECTED = new Rejected(Cause.TOO_LARGE, "too large");
 
     private final List<Call> calls = new ArrayList<>();
     private GatewayFixture at = new GatewayFixture();

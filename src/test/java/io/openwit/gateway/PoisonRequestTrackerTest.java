@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -103,7 +103,7 @@ class PoisonRequestTrackerTest {
         byte[] bad = SourceFixture.request(Signal.LOGS, 4);
         // The node refuses every batch with rows of the bad request, as one that it cannot decode.
         source.node = batch -> batch.header().rows() >= 4
-                ? new Rejected(Refusal.MALFORMED, "no batch")
+                ? new Rejected(Cause.MALFORMED, "no batch")
                 : new Accepted(batch.header().rows(), 0, 0, "");
         List<CompletableFuture<Outcome>> together = List.of(async(good), async(bad));
         together.forEach(CompletableFuture::join);

@@ -198,7 +198,7 @@ class RecordRunSimulationTest {
         assertThat(rows.keySet().stream().mapToLong(Long::longValue).sum()).isEqualTo(6008983194307071534L);
     }
 
-    /// The WAL has the offsets 0 to 99, in runs of ten. Every second batch is exclusive.
+    /// The WAL has the offsets 0 to 99, in runs of ten. Every second batch is all-or-nothing.
     @Test
     void theWalOfAReleaseTellsRepeatedLinesFromThoseOfARecreatedTopic(@TempDir Path directory) throws Exception {
         ReleasedData.unpack("300b041-kafka", directory);

@@ -794,7 +794,7 @@ class IngestNodeTest {
         assertThat(consume(TestBatches.ofBytes("huge", (int) SEGMENT_BYTES)))
                 .isInstanceOfSatisfying(
                         Outcome.Rejected.class,
-                        rejected -> assertThat(rejected.refusal()).isEqualTo(Outcome.Refusal.TOO_LARGE));
+                        rejected -> assertThat(rejected.cause()).isEqualTo(Outcome.Rejected.Cause.TOO_LARGE));
         assertThat(consume(TestBatches.of("next"))).isEqualTo(accepted(1, 0));
     }
 

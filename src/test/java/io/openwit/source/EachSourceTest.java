@@ -37,8 +37,8 @@ import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.Sum;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Signal;
 import io.openwit.source.grpc.OtlpGrpcServer;
 import io.openwit.source.http.OtlpHttpServer;
@@ -228,7 +228,7 @@ public class EachSourceTest {
     /// gRPC clients refuse an answer of more than 4 MiB.
     @Test
     void anAnswerFitsWhatClientsTake() throws Exception {
-        behind.node = batch -> new Rejected(Refusal.MALFORMED, "x".repeat(5 << 20));
+        behind.node = batch -> new Rejected(Cause.MALFORMED, "x".repeat(5 << 20));
         try {
             Case request = new Case(47, Signal.LOGS, false, SourceFixture.request(Signal.LOGS, 1), REFUSED);
             assertThat(codeOfGrpc(request.signal, request.body)).isEqualTo(Status.Code.UNAVAILABLE);

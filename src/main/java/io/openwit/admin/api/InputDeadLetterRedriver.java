@@ -3,8 +3,8 @@ package io.openwit.admin.api;
 import io.openwit.base.deadletter.InputDeadLetter;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
@@ -89,7 +89,7 @@ final class InputDeadLetterRedriver {
     }
 
     private static CompletableFuture<Outcome> refused(String why) {
-        return CompletableFuture.completedFuture(new Rejected(Refusal.MALFORMED, why));
+        return CompletableFuture.completedFuture(new Rejected(Cause.MALFORMED, why));
     }
 
     /// Makes the request for a dead letter, around a body with its value.

@@ -30,7 +30,7 @@ import java.util.Optional;
 ///   48  tenant       ASCII, padded with zeros to a multiple of 8
 ///    ·  fingerprints rows × { high u64, low u64 }
 ///    ·  matchesAlone bit per row, lowest bit first, in u64 words
-///    ·  parts        parts × { high u64, low u64, rows u32, flags u32 (1: partMatches, 2: isExclusive) }
+///    ·  parts        parts × { high u64, low u64, rows u32, flags u32 (1: partMatches, 2: isAllOrNothing) }
 ///    ·  sources      each { partition u32, topicBytes u32, first i64, last i64,
 ///                           topic UTF-8 padded to a multiple of 8 }
 /// ```
@@ -53,7 +53,7 @@ public final class BatchHeader {
     private static final int PART_BYTES = 24;
     private static final int SOURCE_FIXED_BYTES = 24;
     private static final int PART_MATCHES = 1;
-    private static final int EXCLUSIVE = 2;
+    private static final int ALL_OR_NOTHING = 2;
     private static final int NONE = -1;
 
     private final ByteBuffer bytes;
@@ -279,21 +279,27 @@ public final class BatchHeader {
     }
 
     /// Whether the ingest node must store all rows or none, and must refuse offsets that another gateway has claimed.
-    /// A [DuplicateLookup] with such a header claims its offsets. Releases up to 0.7.0 ignore the flag.
-    public boolean isExclusive() {
-        return parts > 0 && (bytes.getInt(partsAt + 20) & EXCLUSIVE) != 0;
+    /// Releases up to 0.7.0 ignore the flag.
+    public boolean isAllOrNothing() {
+        return parts > 0 && (bytes.getInt(partsAt + 20) & ALL_OR_NOTHING) != 0;
     }
 
-    /// A [#copy] that [#isExclusive].
-    public BatchHeader exclusive() {
+    /// Whether a [DuplicateLookup] with this header also claims its Kafka offsets. It is the bit of [#isAllOrNothing].
+    public boolean isClaim() {
+        return isAllOrNothing();
+    }
+
+    /// A [#copy] that [#isClaim].
+    public BatchHeader asClaim() {
+        return allOrNothing(RowMask.NONE);
+    }
+
+    /// A [#copy] that [#isAllOrNothing].
+    ///
+    /// @param kept rows that do not [match alone][#matchesAlone] in the copy, so that a node stores them again
+    public BatchHeader allOrNothing(RowMask kept) {
         BatchHeader copy = copy();
-        copy.bytes.putInt(partsAt + 20, bytes.getInt(partsAt + 20) | EXCLUSIVE);
-        return copy;
-    }
-
-    /// The same, but these rows do not [match alone][#matchesAlone], so that a node stores them again.
-    public BatchHeader exclusive(RowMask kept) {
-        BatchHeader copy = exclusive();
+        copy.bytes.putInt(partsAt + 20, bytes.getInt(partsAt + 20) | ALL_OR_NOTHING);
         for (int row = 0; row < rows; row++) {
             int word = matchesAloneAt + (row >>> 6) * 8;
             if (kept.contains(row)) {

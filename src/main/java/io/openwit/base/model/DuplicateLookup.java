@@ -13,8 +13,8 @@ import java.util.concurrent.TimeoutException;
 /// the batch to another node, and makes the same call whether the node runs in this process or in another one.
 @FunctionalInterface
 public interface DuplicateLookup {
-    /// Refuses an [exclusive][BatchHeader#isExclusive] batch, of which nothing is stored. Gateways of 0.8.0 know no
-    /// reason and compare the delay and the text, so these must not change.
+    /// Refuses an [all-or-nothing][BatchHeader#isAllOrNothing] batch, of which nothing is stored. Gateways of 0.8.0
+    /// know no reason and compare the delay and the text, so these must not change.
     Throttled CLAIMED = new Throttled(
             false, Duration.ofMillis(100), "another gateway has claimed these Kafka offsets", Throttled.Reason.CLAIMED);
 
@@ -25,7 +25,7 @@ public interface DuplicateLookup {
     /// The result if the node cannot be asked, or must not answer.
     Future<Optional<RowMask>> NO_ANSWER = CompletableFuture.completedFuture(Optional.empty());
 
-    /// Asks the node, without waiting for it. Only [BatchHeader#isExclusive] makes it change anything. Thread-safe.
+    /// Asks the node, without waiting for it. Only [BatchHeader#isClaim] makes it change anything. Thread-safe.
     ///
     /// @param header its bytes must stay unchanged until the result is there, also if the caller stops waiting
     /// @return the rows that repeat a durable row, or empty if there is no answer. The future never fails. It has no

@@ -1,6 +1,7 @@
 package io.openwit.base.model;
 
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -55,14 +56,31 @@ public sealed interface Outcome {
     /// The whole request is rejected because of the client's error. It will never be accepted.
     ///
     /// @param detail one line for the client, without payload and without token
-    record Rejected(Refusal refusal, String detail) implements Outcome {}
+    record Rejected(Cause cause, String detail) implements Outcome {
+        /// Why a request is rejected permanently.
+        public enum Cause {
+            /// The request is not valid: its bytes, its compression or the name of its tenant.
+            MALFORMED,
+            /// The client is not known.
+            UNAUTHENTICATED,
+            /// The client is known but not allowed to do this.
+            FORBIDDEN,
+            /// The request is larger than the configured limit after decompression.
+            TOO_LARGE;
+
+            /// The value of the metric label `reason`.
+            public String label() {
+                return name().toLowerCase(Locale.ROOT);
+            }
+        }
+    }
 
     /// The request is valid, but there is no room for it at the moment.
     ///
     /// @param overQuota whether the client has used up its own quota; otherwise the node is overloaded
     /// @param retryAfter when the client should try again; positive
     record Throttled(boolean overQuota, Duration retryAfter, String detail, Reason reason) implements Outcome {
-        /// Only a gateway's [exclusive][BatchHeader#isExclusive] batch can get another reason than `NO_ROOM`.
+        /// Only a gateway's [all-or-nothing][BatchHeader#isAllOrNothing] batch can get another reason than `NO_ROOM`.
         public enum Reason {
             NO_ROOM,
             /// Another gateway has claimed the Kafka offsets of the batch.
@@ -89,23 +107,6 @@ public sealed interface Outcome {
     record Unavailable(String detail, @Nullable Throwable error) implements Outcome {
         public Unavailable(String detail) {
             this(detail, null);
-        }
-    }
-
-    /// Why a request is rejected permanently.
-    enum Refusal {
-        /// The request is not valid: its bytes, its compression or the name of its tenant.
-        MALFORMED,
-        /// The client is not known.
-        UNAUTHENTICATED,
-        /// The client is known but not allowed to do this.
-        FORBIDDEN,
-        /// The request is larger than the configured limit after decompression.
-        TOO_LARGE;
-
-        /// The value of the metric label `reason`.
-        public String label() {
-            return name().toLowerCase(java.util.Locale.ROOT);
         }
     }
 }

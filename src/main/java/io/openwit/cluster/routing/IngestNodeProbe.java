@@ -21,18 +21,18 @@ final class IngestNodeProbe {
     static final Duration INTERVAL = Duration.ofMillis(500);
 
     /// How long a node may be silent while all others answer at once.
-    static final Duration MIN_PATIENCE = Duration.ofMillis(2_500);
+    static final Duration MIN_TIMEOUT = Duration.ofMillis(2_500);
 
     /// How long a node may be silent at most. SDKs give up after 10 seconds, and should get a retryable answer before.
-    static final Duration MAX_PATIENCE = Duration.ofSeconds(8);
+    static final Duration MAX_TIMEOUT = Duration.ofSeconds(8);
 
-    /// Most patience that another slow node adds while a third one is prompt.
-    private static final Duration MAX_DOUBT = Duration.ofSeconds(3);
+    /// The most that another slow node adds to the timeout while a third one is prompt.
+    private static final Duration MAX_ALLOWANCE = Duration.ofSeconds(3);
 
     private static final Duration SLOW = Duration.ofSeconds(1);
 
     /// A delay is forgotten in so many times its length.
-    private static final int MEMORY = 4;
+    private static final int DECAY_FACTOR = 4;
 
     private static final BatchHeader NO_ROWS =
             new BatchHeader.Writer(Signal.LOGS, TenantId.DEFAULT, 0, 0, List.of()).finish();
@@ -67,7 +67,7 @@ final class IngestNodeProbe {
         // A node of an earlier release may decline at once. An older probe ends so when its stream ends.
         isAnswered |= hasMask || isDone && ageNanos < SLOW.toNanos() && connection.isConnected();
         silenceNanos = isAnswered ? 0 : silenceNanos + nanos;
-        delayNanos = isHung ? 0 : Math.max(silenceNanos, delayNanos - passedNanos / MEMORY);
+        delayNanos = isHung ? 0 : Math.max(silenceNanos, delayNanos - passedNanos / DECAY_FACTOR);
         if (isAnswered) {
             isHung = false;
         }
@@ -83,10 +83,10 @@ final class IngestNodeProbe {
     ///
     /// @return whether it was not hung before
     boolean detectHang(List<IngestNodeProbe> standIns) {
-        long best = standIns.stream().mapToLong(other -> other.delayNanos).min().orElse(MAX_PATIENCE.toNanos());
+        long best = standIns.stream().mapToLong(other -> other.delayNanos).min().orElse(MAX_TIMEOUT.toNanos());
         long worst = standIns.stream().mapToLong(other -> other.delayNanos).max().orElse(0);
-        long patience = MIN_PATIENCE.toNanos() + Math.max(2 * best, Math.min(2 * worst, MAX_DOUBT.toNanos()));
-        boolean isNew = !isHung && silenceNanos >= Math.min(patience, MAX_PATIENCE.toNanos());
+        long timeout = MIN_TIMEOUT.toNanos() + Math.max(2 * best, Math.min(2 * worst, MAX_ALLOWANCE.toNanos()));
+        boolean isNew = !isHung && silenceNanos >= Math.min(timeout, MAX_TIMEOUT.toNanos());
         if (isNew) {
             isHung = true;
         }

@@ -38,10 +38,10 @@ import org.jspecify.annotations.Nullable;
 /// The thread `routing` calls [#onAnswer] and [#updateNodes]. The other methods are thread-safe.
 public final class KafkaOffsetClaimer {
     /// Limits one wait for the answers. The batch then asks again.
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /// A node that has been down for this long has only records that are committed or were taken over.
-    private static final Duration MEMORY = Duration.ofMinutes(5);
+    private static final Duration RETENTION = Duration.ofMinutes(5);
 
     /// Further batches wait for their turn. Each claim may make a node's writer read its WAL, which delays its appends.
     private static final int MAX_CLAIMS_IN_FLIGHT = 16;
@@ -118,11 +118,11 @@ public final class KafkaOffsetClaimer {
     void updateNodes(ClusterView view, Map<NodeId, Connection> connections, Predicate<NodeId> isHung) {
         long now = clocks.monotonicNanos();
         view.members().stream()
-                .filter(seen -> seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < MEMORY.toNanos() / 2)
+                .filter(seen -> seen.alive() || clocks.wallNanos() - seen.lastSeenNanos() < RETENTION.toNanos() / 2)
                 .map(SeenMember::member).filter(member -> member.roles().contains(MemberRole.INGEST))
                 .forEach(member -> answeredNanos.putIfAbsent(member.node(), now));
         view.members().forEach(this::noteVersion);
-        olderGateways.values().removeIf(seenNanos -> clocks.wallNanos() - seenNanos >= MEMORY.toNanos());
+        olderGateways.values().removeIf(seenNanos -> clocks.wallNanos() - seenNanos >= RETENTION.toNanos());
         Set<NodeId> drained = view.members().stream().map(SeenMember::member).filter(its -> its.health().isDrained())
                 .map(Member::node).collect(Collectors.toSet());
         drainedNanos.keySet().retainAll(drained);
@@ -135,7 +135,7 @@ public final class KafkaOffsetClaimer {
             // A node that has answered for so long since its drain has only committed records.
             boolean isRetired = !answers
                     && since - drainedNanos.getOrDefault(node, since) >= ClusterIngestNode.CLAIM_LIMIT.toNanos();
-            if (isRetired || now - since >= MEMORY.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
+            if (isRetired || now - since >= RETENTION.toNanos() && seen.filter(SeenMember::alive).isEmpty()) {
                 answeredNanos.remove(node);
                 reached.remove(node);
                 logged.remove(node);
@@ -166,7 +166,7 @@ public final class KafkaOffsetClaimer {
         long seenNanos = seen.alive() ? clocks.wallNanos() : seen.lastSeenNanos();
         if (member.roles().contains(MemberRole.GATEWAY) && WITHOUT_LISTS.matcher(member.program()).matches()) {
             boolean isGone =
-                    member.state() == MemberState.LEAVING || clocks.wallNanos() - seenNanos >= MEMORY.toNanos();
+                    member.state() == MemberState.LEAVING || clocks.wallNanos() - seenNanos >= RETENTION.toNanos();
             olderGateways.compute(member.node(), (_, _) -> isGone ? null : seenNanos);
         }
     }
@@ -209,7 +209,7 @@ public final class KafkaOffsetClaimer {
                 return Optional.empty();
             }
         }
-        BatchHeader header = plain.exclusive();
+        BatchHeader header = plain.asClaim();
         List<Holder> silent = new ArrayList<>();
         Map<Boolean, List<Holder>> byOwn =
                 all.stream().collect(Collectors.partitioningBy(each -> own.equals(each.connection)));
@@ -232,7 +232,7 @@ public final class KafkaOffsetClaimer {
 
     /// @param silent gets the nodes that do not answer
     private RowMask lookUpAt(BatchHeader header, List<Holder> nodes, List<Holder> silent) {
-        long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
+        long deadlineNanos = clocks.monotonicNanos() + TIMEOUT.toNanos();
         List<Future<Optional<RowMask>>> lookups = nodes.stream()
                 .map(node -> node.connection == null ? DuplicateLookup.NO_ANSWER : node.connection.recognise(header))
                 .toList();

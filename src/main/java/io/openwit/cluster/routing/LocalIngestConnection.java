@@ -39,7 +39,7 @@ public final class LocalIngestConnection implements Connection {
         unanswered.add(answer);
         try {
             node.submit(batch, outcome -> answer.complete(Optional.of(outcome)));
-            if (answer.join().isEmpty() && !batch.header().isExclusive()) {
+            if (answer.join().isEmpty() && !batch.header().isAllOrNothing()) {
                 metrics.possibleDuplicates.labelValues("answer_lost").inc(batch.header().rows());
             }
             return answer.join().orElseGet(() -> new Outcome.Unavailable("the WAL of this node does not answer"));

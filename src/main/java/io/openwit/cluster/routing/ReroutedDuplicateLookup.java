@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
 /// The thread `routing` calls [#updateNodes]. The other methods are thread-safe.
 final class ReroutedDuplicateLookup {
     /// How long a batch waits for all answers together.
-    static final Duration PATIENCE = Duration.ofSeconds(1);
+    static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private final Clocks clocks;
     private final Metrics metrics;
@@ -46,7 +46,7 @@ final class ReroutedDuplicateLookup {
     private Map<NodeId, Fitness> seen = Map.of();
     private volatile Map<NodeId, Connection> owners = Map.of();
 
-    /// The last duplicate lookup at each node whose answer took longer than [#PATIENCE]. The node is not asked again
+    /// The last duplicate lookup at each node whose answer took longer than [#TIMEOUT]. The node is not asked again
     /// before that lookup has ended, so that a node with a blocked disk does not hold up every batch of the other
     /// nodes.
     private final Map<Connection, Future<?>> overdue = new ConcurrentHashMap<>();
@@ -83,11 +83,11 @@ final class ReroutedDuplicateLookup {
         }
     }
 
-    /// Sends a batch with the rows that the other nodes have. An exclusive batch has none, see [#lookUp].
+    /// Sends a batch with the rows that the other nodes have. An all-or-nothing batch uses [#lookUp] instead.
     Outcome send(Batch batch, NodeId to, BatchConsumer node) {
         unsettled.onBatch();
         TenantId tenant = batch.header().tenant();
-        boolean asks = rerouted.contains(tenant) && !batch.header().isExclusive();
+        boolean asks = rerouted.contains(tenant) && !batch.header().isAllOrNothing();
         Outcome outcome = node.consume(asks ? withAnswers(batch, to) : batch);
         boolean hasNoRoom = outcome instanceof Throttled refusal && refusal.reason() != Throttled.Reason.PARTLY_KNOWN;
         if (hasNoRoom || outcome instanceof Outcome.Unavailable) {
@@ -110,7 +110,7 @@ final class ReroutedDuplicateLookup {
         }
         Future<Optional<RowMask>> ofOwn = own.recognise(header.copy());
         return lookUpAt(others, header)
-                .union(DuplicateLookup.await(ofOwn, IngestNodeProbe.MAX_PATIENCE.toNanos()).orElse(RowMask.NONE));
+                .union(DuplicateLookup.await(ofOwn, IngestNodeProbe.MAX_TIMEOUT.toNanos()).orElse(RowMask.NONE));
     }
 
     private Batch withAnswers(Batch batch, NodeId to) {
@@ -126,7 +126,7 @@ final class ReroutedDuplicateLookup {
         if (others.isEmpty()) {
             return RowMask.NONE;
         }
-        long deadlineNanos = clocks.monotonicNanos() + PATIENCE.toNanos();
+        long deadlineNanos = clocks.monotonicNanos() + TIMEOUT.toNanos();
         // A lookup can outlast the batch, whose memory is reused.
         BatchHeader header = lent.copy();
         List<Lookup> lookups = new ArrayList<>();

@@ -1,8 +1,8 @@
 package io.openwit.gateway.access;
 
 import io.openwit.base.keys.ConfigValues;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Signal;
 import io.openwit.base.telemetry.RequestTrace;
 import io.openwit.base.telemetry.Stage;
@@ -38,8 +38,8 @@ public final class AccessControl {
             switch (authentication) {
                 case AuthenticationResult.Known known ->
                     timing.with(StageSpanAttribute.TENANT, known.caller().tenant().value());
-                case AuthenticationResult.Refused(Rejected(Refusal refusal, String detail)) -> {
-                    telemetry.metrics().requestRefused(peer.source(), null, refusal.label());
+                case AuthenticationResult.Refused(Rejected(Cause cause, String detail)) -> {
+                    telemetry.metrics().requestRefused(peer.source(), null, cause.label());
                     telemetry.audit().accessRefused(peer.source(), peer.address(), detail);
                     timing.failed(detail);
                 }

@@ -1,8 +1,8 @@
 package io.openwit.gateway.access;
 
 import io.openwit.base.keys.ConfigValues;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.gateway.access.AuthenticationResult.Known;
@@ -40,7 +40,7 @@ final class Authenticator {
         try {
             wanted = wanted(peer);
         } catch (IllegalArgumentException e) {
-            return refused(Refusal.MALFORMED, String.valueOf(e.getMessage()));
+            return refused(Cause.MALFORMED, String.valueOf(e.getMessage()));
         }
         TokenLookup known = tokens;
         if (known == null) {
@@ -56,10 +56,10 @@ final class Authenticator {
             return certified(known, peer.certificateName().get(), wanted, signal);
         }
         if (presented == null) {
-            return refused(Refusal.UNAUTHENTICATED, "no token: send the header Authorization: Bearer TOKEN");
+            return refused(Cause.UNAUTHENTICATED, "no token: send the header Authorization: Bearer TOKEN");
         }
         return refused(
-                Refusal.UNAUTHENTICATED,
+                Cause.UNAUTHENTICATED,
                 (presented.isBasic() ? "the token in the Basic credentials or API key" : "the token")
                         + " is unknown or has expired");
     }
@@ -98,14 +98,14 @@ final class Authenticator {
             TokenLookup known, String name, @Nullable Wanted wanted, @Nullable Signal signal) {
         if (name.isEmpty()) {
             return refused(
-                    Refusal.UNAUTHENTICATED,
+                    Cause.UNAUTHENTICATED,
                     "the client certificate has no common name (CN), so it names no tenant: send the header"
                             + " Authorization: Bearer TOKEN as well");
         }
         Set<Signal> signals = known.signalsOf(name);
         return signals.isEmpty()
                 ? refused(
-                        Refusal.UNAUTHENTICATED,
+                        Cause.UNAUTHENTICATED,
                         "the tokens file has no tenant with the common name of the client certificate, " + name)
                 : admitted(new Caller(new TenantId(name), CERTIFICATE, signals), wanted, signal);
     }
@@ -115,14 +115,14 @@ final class Authenticator {
         String credential = caller.name().equals(CERTIFICATE) ? "certificate" : "token";
         if (wanted != null && !wanted.tenant.equals(caller.tenant())) {
             return refused(
-                    Refusal.FORBIDDEN, "the " + credential + " belongs to a different tenant than " + wanted.header);
+                    Cause.FORBIDDEN, "the " + credential + " belongs to a different tenant than " + wanted.header);
         }
         return signal == null || caller.maySend(signal)
                 ? new Known(caller)
-                : refused(Refusal.FORBIDDEN, "the " + credential + " is not allowed to send " + signal.label());
+                : refused(Cause.FORBIDDEN, "the " + credential + " is not allowed to send " + signal.label());
     }
 
-    private static Refused refused(Refusal refusal, String detail) {
-        return new Refused(new Rejected(refusal, detail));
+    private static Refused refused(Cause cause, String detail) {
+        return new Refused(new Rejected(cause, detail));
     }
 }

@@ -2,7 +2,7 @@ package io.openwit.gateway.limits;
 
 import io.openwit.base.model.Clocks;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Metrics;
 import java.io.IOException;
@@ -289,7 +289,7 @@ public final class RequestBody implements AutoCloseable {
             throw refused(
                     "too_large",
                     new Outcome.Rejected(
-                            Refusal.TOO_LARGE,
+                            Cause.TOO_LARGE,
                             "the request is larger than " + maxBytes + " bytes after decompression"));
         }
     }

@@ -5,8 +5,8 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
@@ -159,7 +159,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
         } catch (BodyRejectedException e) {
             settle(turn, e.outcome());
         } catch (IOException e) {
-            settle(turn, refused(Refusal.MALFORMED, "the request cannot be read: " + e.getMessage()));
+            settle(turn, refused(Cause.MALFORMED, "the request cannot be read: " + e.getMessage()));
         } catch (RuntimeException | Error e) {
             settle(turn, new Unavailable(rejections.of(caller.tenant()).internal("request", e).message()));
         } finally {
@@ -215,23 +215,23 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
 
     private Rejected validate(ArrowClientRequest request, @Nullable Signal signal) {
         if (request.isSealed()) {
-            return refused(Refusal.MALFORMED, "a gateway's batches go to the port of an ingest node, 50051 by default;"
+            return refused(Cause.MALFORMED, "a gateway's batches go to the port of an ingest node, 50051 by default;"
                     + " send rows in the field arrow");
         }
         if (signal == null) {
             return refused(
-                    Refusal.MALFORMED, "the field signal must be SIGNAL_LOGS, SIGNAL_TRACES or SIGNAL_METRICS");
+                    Cause.MALFORMED, "the field signal must be SIGNAL_LOGS, SIGNAL_TRACES or SIGNAL_METRICS");
         }
         // The gateway counts the refusal and writes it to the audit file.
         return gateway.access().authenticate(peer, signal) instanceof AuthenticationResult.Refused(Rejected rejected)
                 ? rejected
-                : refused(Refusal.FORBIDDEN, "the token may send " + signal.label() + " only on a new stream");
+                : refused(Cause.FORBIDDEN, "the token may send " + signal.label() + " only on a new stream");
     }
 
     /// Counts a refusal that the gateway does not see.
-    private Rejected refused(Refusal refusal, String detail) {
-        rejections.of(caller.tenant()).count(refusal.label());
-        return new Rejected(refusal, detail);
+    private Rejected refused(Cause cause, String detail) {
+        rejections.of(caller.tenant()).count(cause.label());
+        return new Rejected(cause, detail);
     }
 
     private void settle(Turn turn, Outcome outcome) {
@@ -254,7 +254,7 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
     /// The stream ends at once, because gRPC would keep the whole message in memory.
     @Override
     public void messageTooLarge() {
-        rejections.of(caller.tenant()).count(Refusal.TOO_LARGE.label());
+        rejections.of(caller.tenant()).count(Cause.TOO_LARGE.label());
         fail(new RpcStatus(
                 RpcStatus.Code.RESOURCE_EXHAUSTED,
                 "a request is larger than " + limiter.maxMessageBytes() + " bytes"));
@@ -266,8 +266,8 @@ final class ArrowClientStream extends OrderedResponseStream<InputStream, byte[]>
         fail(GrpcMessageSizeLimiter.TOO_MUCH_AT_ONCE);
     }
 
-    private void fail(RpcStatus refusal) {
-        fail(GrpcStatuses.status(refusal), GrpcStatuses.trailers(refusal));
+    private void fail(RpcStatus cause) {
+        fail(GrpcStatuses.status(cause), GrpcStatuses.trailers(cause));
         limiter.reset();
     }
 

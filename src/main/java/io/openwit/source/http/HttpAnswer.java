@@ -11,8 +11,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
@@ -68,9 +68,9 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
     static HttpAnswer of(Outcome outcome, Signal signal, boolean json) {
         return switch (outcome) {
             case Accepted accepted -> accepted(accepted, signal, json);
-            case Rejected(Refusal refusal, String detail) -> {
-                Rejected forClient = new Rejected(refusal, refusal == Refusal.TOO_LARGE ? detail + USE_IMPORT : detail);
-                yield refusal(status(refusal), OtlpResponseEncoder.status(forClient), json);
+            case Rejected(Cause cause, String detail) -> {
+                Rejected forClient = new Rejected(cause, cause == Cause.TOO_LARGE ? detail + USE_IMPORT : detail);
+                yield refusal(status(cause), OtlpResponseEncoder.status(forClient), json);
             }
             case Throttled throttled ->
                 refusal(
@@ -112,8 +112,8 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
         return new HttpAnswer(OK, type, body, Map.of(), false);
     }
 
-    private static HttpResponseStatus status(Refusal refusal) {
-        return switch (refusal) {
+    private static HttpResponseStatus status(Cause cause) {
+        return switch (cause) {
             case MALFORMED -> BAD_REQUEST;
             case UNAUTHENTICATED -> UNAUTHORIZED;
             case FORBIDDEN -> FORBIDDEN;
@@ -128,16 +128,16 @@ record HttpAnswer(HttpResponseStatus status, String type, byte[] body, Map<Strin
 
     /// A refusal whose body is a `google.rpc.Status`. If the refusal has a delay, `Retry-After` gives it in whole
     /// seconds.
-    static HttpAnswer refusal(HttpResponseStatus status, RpcStatus refusal, boolean json) {
+    static HttpAnswer refusal(HttpResponseStatus status, RpcStatus cause, boolean json) {
         Map<String, String> headers = new LinkedHashMap<>();
-        refusal.retryAfter().ifPresent(delay -> {
+        cause.retryAfter().ifPresent(delay -> {
             long seconds = delay.toSeconds() + (delay.getNano() > 0 ? 1 : 0);
             headers.put("Retry-After", Long.toString(Math.max(1, seconds)));
         });
         if (status.equals(UNAUTHORIZED)) {
             headers.put("WWW-Authenticate", "Bearer");
         }
-        byte[] body = json ? OtlpResponseEncoder.statusJson(refusal) : OtlpResponseEncoder.statusProtobuf(refusal);
+        byte[] body = json ? OtlpResponseEncoder.statusJson(cause) : OtlpResponseEncoder.statusProtobuf(cause);
         return new HttpAnswer(status, json ? JSON_TYPE : PROTOBUF_TYPE, body, headers, false);
     }
 

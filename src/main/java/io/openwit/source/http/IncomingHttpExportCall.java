@@ -203,7 +203,7 @@ final class IncomingHttpExportCall {
         if (accepted.batch() instanceof BatchId batch) {
             answer = answer.with(Map.of("X-OpenWit-Batch-Id", batch.toString()));
         }
-        if (!request.apart()) {
+        if (!request.needsOwnBatch()) {
             return accepted.duplicates() > 0 && pending != null && pending.hasExactDuplicates()
                     ? answer.with(Map.of("X-OpenWit-Rows-Duplicate", Long.toString(accepted.duplicates())))
                     : answer;

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One partition from its assignment to its revocation, with all that this node knows of it. Not thread-safe.
 final class AssignedPartition {
-    /// A partition begins as `Unplaced`. It returns to that phase when the brokers have lost its next record, or when
-    /// its topic was recreated.
+    /// A partition begins as `AwaitingOffset`. It returns to that phase when the brokers have lost its next record, or
+    /// when its topic was recreated.
     sealed interface Phase {}
 
     /// The topic's name has no valid tenant, so no rule applies.
@@ -22,7 +22,8 @@ final class AssignedPartition {
     /// @param mayBeTruncated whether the brokers may have given the offsets of known records to other records
     /// @param failures consecutive lookups that have failed
     /// @param retryNanos monotonic time of the next lookup after a failure
-    record Unplaced(TopicMapping rule, PartitionProgress known, boolean mayBeTruncated, int failures, long retryNanos)
+    record AwaitingOffset(TopicMapping rule, PartitionProgress known, boolean mayBeTruncated, int failures,
+            long retryNanos)
             implements
                 Phase {
         /// The committed offset has to be looked up.
@@ -31,12 +32,12 @@ final class AssignedPartition {
         /// The partition is read from its first record, whatever the group has committed.
         static final PartitionProgress BEGINNING = new PartitionProgress(-2, "");
 
-        Unplaced(TopicMapping rule, PartitionProgress known, boolean mayBeTruncated) {
+        AwaitingOffset(TopicMapping rule, PartitionProgress known, boolean mayBeTruncated) {
             this(rule, known, mayBeTruncated, 0, 0);
         }
 
-        Unplaced retryAt(long nanos) {
-            return new Unplaced(rule, known, mayBeTruncated, failures + 1, nanos);
+        AwaitingOffset retryAt(long nanos) {
+            return new AwaitingOffset(rule, known, mayBeTruncated, failures + 1, nanos);
         }
     }
 
@@ -86,9 +87,9 @@ final class AssignedPartition {
         return switch (phase) {
             case Ignored _ -> Optional.empty();
             case Reading(PartitionReadState state) -> Optional.of(state.status(end));
-            case Unplaced unplaced -> Optional.of(new PartitionStatus(id, unplaced.rule.toString(),
-                    unplaced.rule.findStream(id.topic(), List.of()).map(TopicMapping.Stream::tenant),
-                    unplaced.known.next(), -1, OptionalLong.empty(), Optional.empty()));
+            case AwaitingOffset awaiting -> Optional.of(new PartitionStatus(id, awaiting.rule.toString(),
+                    awaiting.rule.findStream(id.topic(), List.of()).map(TopicMapping.Stream::tenant),
+                    awaiting.known.next(), -1, OptionalLong.empty(), Optional.empty()));
         };
     }
 }

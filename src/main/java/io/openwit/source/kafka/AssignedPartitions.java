@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNull;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
+import io.openwit.source.kafka.AssignedPartition.AwaitingOffset;
 import io.openwit.source.kafka.AssignedPartition.Ignored;
 import io.openwit.source.kafka.AssignedPartition.Phase;
 import io.openwit.source.kafka.AssignedPartition.Reading;
-import io.openwit.source.kafka.AssignedPartition.Unplaced;
 import io.openwit.source.kafka.client.KafkaClient;
 import io.openwit.source.kafka.client.KafkaFailure;
 import io.openwit.source.kafka.client.KafkaPartition;
@@ -73,7 +73,8 @@ final class AssignedPartitions {
         if (rule.isEmpty()) {
             LOG.warning("partition not read, because the topic's name has no valid tenant: " + partition);
         }
-        Phase first = rule.<Phase>map(its -> new Unplaced(its, Unplaced.NOT_KNOWN, false)).orElse(new Ignored());
+        Phase first =
+                rule.<Phase>map(its -> new AwaitingOffset(its, AwaitingOffset.NOT_KNOWN, false)).orElse(new Ignored());
         assigned.put(partition, new AssignedPartition(partition, first, clocks.monotonicNanos()));
         topics.refreshSoon();
     }
@@ -83,11 +84,11 @@ final class AssignedPartitions {
         return setPhase(state.partition(), new Reading(state));
     }
 
-    /// Stops reading a partition until [StartOffsetChooser] has placed it again. The arguments are those of [Unplaced].
-    void unplace(KafkaPartition id, PartitionProgress known, boolean mayBeTruncated) {
+    /// Stops reading a partition until [StartOffsetChooser] has found its offset, as in [AwaitingOffset].
+    void awaitOffset(KafkaPartition id, PartitionProgress known, boolean mayBeTruncated) {
         TopicMapping rule = rules.stream().filter(each -> each.matches(id.topic())).findFirst().orElseThrow();
         client.pause(id);
-        setPhase(id, new Unplaced(rule, known, mayBeTruncated)).evidence().forgetEnd();
+        setPhase(id, new AwaitingOffset(rule, known, mayBeTruncated)).evidence().forgetEnd();
         topics.refreshSoon();
     }
 
@@ -117,14 +118,14 @@ final class AssignedPartitions {
         return partition;
     }
 
-    /// The unplaced partitions that wait for no retry, up to the limit.
-    Map<KafkaPartition, Unplaced> dueToBePlaced(long now, int limit) {
+    /// The partitions that await their offset and no retry, up to the limit.
+    Map<KafkaPartition, AwaitingOffset> dueForLookup(long now, int limit) {
         if (reading == assigned.size()) {
             return Map.of();
         }
-        Map<KafkaPartition, Unplaced> due = new TreeMap<>();
+        Map<KafkaPartition, AwaitingOffset> due = new TreeMap<>();
         assigned.forEach((id, partition) -> {
-            if (due.size() < limit && partition.phase() instanceof Unplaced its
+            if (due.size() < limit && partition.phase() instanceof AwaitingOffset its
                     && (its.failures() == 0 || now - its.retryNanos() >= 0)) {
                 due.put(id, its);
             }
@@ -132,11 +133,12 @@ final class AssignedPartitions {
         return due;
     }
 
-    /// Makes all unplaced partitions due.
+    /// Makes all partitions that await their offset due.
     void retryPlacing(long now) {
         for (AssignedPartition partition : assigned.values()) {
-            if (partition.phase() instanceof Unplaced its && its.failures() > 0) {
-                partition.setPhase(new Unplaced(its.rule(), its.known(), its.mayBeTruncated(), its.failures(), now));
+            if (partition.phase() instanceof AwaitingOffset its && its.failures() > 0) {
+                partition.setPhase(
+                        new AwaitingOffset(its.rule(), its.known(), its.mayBeTruncated(), its.failures(), now));
             }
         }
     }

@@ -40,7 +40,7 @@ final class FetchedRun {
     private record CopiedRecord(KafkaPartition partition, long offset, long timeMillis, @Nullable ByteBuffer key,
             ByteBuffer value, List<KafkaRecord.Header> headers) implements KafkaRecord {}
 
-    /// @param needsOwnBatch as in [ExportRequest#apart]; such a run has one record
+    /// @param needsOwnBatch as in [ExportRequest#needsOwnBatch]; such a run has one record
     FetchedRun(KafkaPartition partition, TopicMapping.Stream stream, RecordRun records, boolean needsOwnBatch,
             long openedNanos) {
         this.openedNanos = openedNanos;

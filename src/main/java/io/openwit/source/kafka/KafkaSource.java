@@ -278,7 +278,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             return;
         }
         if (record.offset() < state.position()) {
-            partitions.unplace(state.partition(),
+            partitions.awaitOffset(state.partition(),
                     startOffsets.onTruncated(state.partition(), state.progress(), record.offset(), state.position()),
                     false);
             return;
@@ -310,7 +310,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
             return;
         }
         state.finish();
-        partitions.unplace(state.partition(), state.progress(), true);
+        partitions.awaitOffset(state.partition(), state.progress(), true);
         handover.commitRemoved(List.of(state), false);
     }
 
@@ -375,7 +375,7 @@ public final class KafkaSource implements Stepper, KafkaClient.Receiver, AutoClo
         PartitionReadState state = partitions.findReading(partition);
         if (state != null) {
             startOffsets.rememberUnread(state);
-            partitions.unplace(partition, state.progress(), true);
+            partitions.awaitOffset(partition, state.progress(), true);
         }
     }
 

@@ -2,8 +2,8 @@ package io.openwit.source.kafka;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.openwit.source.kafka.AssignedPartition.AwaitingOffset;
 import io.openwit.source.kafka.AssignedPartition.Ignored;
-import io.openwit.source.kafka.AssignedPartition.Unplaced;
 import io.openwit.source.kafka.client.KafkaClient;
 import io.openwit.source.kafka.client.KafkaClient.Range;
 import io.openwit.source.kafka.client.KafkaClient.TopicId;
@@ -116,6 +116,6 @@ final class RecreatedTopicRestarter {
             String why = "the topic was created again; some of these records may have been read";
             lost.add(partition.id(), unread.first(), unread.end() - 1, why);
         }
-        partitions.unplace(partition.id(), Unplaced.BEGINNING, false);
+        partitions.awaitOffset(partition.id(), AwaitingOffset.BEGINNING, false);
     }
 }

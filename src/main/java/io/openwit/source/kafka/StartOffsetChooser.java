@@ -10,7 +10,7 @@ import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.gateway.Gateway;
 import io.openwit.gateway.KafkaAssignment;
-import io.openwit.source.kafka.AssignedPartition.Unplaced;
+import io.openwit.source.kafka.AssignedPartition.AwaitingOffset;
 import io.openwit.source.kafka.client.KafkaClient;
 import io.openwit.source.kafka.client.KafkaClient.Range;
 import io.openwit.source.kafka.client.KafkaFailure;
@@ -40,7 +40,7 @@ final class StartOffsetChooser {
     private static final int MAX_PAUSE_FACTOR = 10;
 
     /// Partitions in one lookup.
-    private static final int MAX_TOGETHER = 1_000;
+    private static final int MAX_LOOKUP_SIZE = 1_000;
 
     /// After this many failed lookups, a partition is read even if the brokers do not say whether it was truncated.
     private static final int MAX_TRUNCATION_LOOKUPS = 3;
@@ -59,7 +59,7 @@ final class StartOffsetChooser {
 
     /// Size of the next lookup. It halves after a failure, so that a partition without an answer is soon looked up
     /// alone.
-    private int together = MAX_TOGETHER;
+    private int lookupSize = MAX_LOOKUP_SIZE;
 
     /// What a lookup has found out about a partition.
     ///
@@ -107,32 +107,33 @@ final class StartOffsetChooser {
     /// and a partition that fails alone is tried again later. So it delays the others by one timeout at most.
     void initPositions() {
         long began = clocks.monotonicNanos();
-        Map<KafkaPartition, Unplaced> due = partitions.dueToBePlaced(began, together);
+        Map<KafkaPartition, AwaitingOffset> due = partitions.dueForLookup(began, lookupSize);
         if (due.isEmpty()) {
             return;
         }
         try {
             Map<KafkaPartition, Found> found = lookUp(due);
             boolean hasGroupRead = hasGroupRead(found);
-            for (Map.Entry<KafkaPartition, Unplaced> each : due.entrySet()) {
+            for (Map.Entry<KafkaPartition, AwaitingOffset> each : due.entrySet()) {
                 begin(each.getKey(), each.getValue().rule(), requireNonNull(found.get(each.getKey())), hasGroupRead);
             }
             if (due.values().stream().anyMatch(each -> each.failures() > 0)) {
                 partitions.retryPlacing(began); // the same broker may answer for the others again
             }
-            together = Math.min(MAX_TOGETHER, 2 * together);
+            lookupSize = Math.min(MAX_LOOKUP_SIZE, 2 * lookupSize);
         } catch (KafkaFailure e) {
-            together = Math.max(1, due.size() / 2);
+            lookupSize = Math.max(1, due.size() / 2);
             if (due.size() == 1) {
-                due.forEach((partition, unplaced) -> later(partition, unplaced, e, clocks.monotonicNanos() - began));
+                due.forEach(
+                        (partition, awaiting) -> retryLater(partition, awaiting, e, clocks.monotonicNanos() - began));
             }
         }
     }
 
-    private Map<KafkaPartition, Found> lookUp(Map<KafkaPartition, Unplaced> due) throws KafkaFailure {
+    private Map<KafkaPartition, Found> lookUp(Map<KafkaPartition, AwaitingOffset> due) throws KafkaFailure {
         Map<KafkaPartition, PartitionProgress> committed = findCommitted(
-                List.copyOf(Maps.filterValues(due, each -> each.known().equals(Unplaced.NOT_KNOWN)).keySet()));
-        Map<KafkaPartition, PartitionProgress> known = new HashMap<>(Maps.transformValues(due, Unplaced::known));
+                List.copyOf(Maps.filterValues(due, each -> each.known().equals(AwaitingOffset.NOT_KNOWN)).keySet()));
+        Map<KafkaPartition, PartitionProgress> known = new HashMap<>(Maps.transformValues(due, AwaitingOffset::known));
         known.putAll(committed);
         Map<KafkaPartition, Range> ranges = client.ranges(List.copyOf(due.keySet()));
         // An open transaction hides the records after it, so only the high watermark tells whether a partition has
@@ -140,7 +141,7 @@ final class StartOffsetChooser {
         Map<KafkaPartition, Long> ends = new HashMap<>(Maps.transformValues(ranges, Range::end));
         ends.putAll(client.highWatermarks(List.copyOf(endingEarly(known, ends))));
         Set<KafkaPartition> suspects = new HashSet<>(endingEarly(known, ends));
-        suspects.addAll(Maps.filterValues(due, Unplaced::mayBeTruncated).keySet());
+        suspects.addAll(Maps.filterValues(due, AwaitingOffset::mayBeTruncated).keySet());
         Map<KafkaPartition, Long> truncations = findTruncations(Maps.filterKeys(known, suspects::contains),
                 due.values().stream().allMatch(each -> each.failures() >= MAX_TRUNCATION_LOOKUPS));
         Map<KafkaPartition, Found> found = new HashMap<>();
@@ -228,9 +229,9 @@ final class StartOffsetChooser {
     }
 
     /// The first failure may be no more than a rebalance. The pause grows with each further one.
-    private void later(KafkaPartition partition, Unplaced before, KafkaFailure why, long nanos) {
+    private void retryLater(KafkaPartition partition, AwaitingOffset before, KafkaFailure why, long nanos) {
         long failing = partitions.assigned().stream().filter(each -> !each.id().equals(partition)
-                && each.phase() instanceof Unplaced other && other.failures() > 0).count() + 1;
+                && each.phase() instanceof AwaitingOffset other && other.failures() > 0).count() + 1;
         long pause = Math.max(PAUSE_NANOS, Math.min(before.failures() + 1, MAX_PAUSE_FACTOR) * nanos * failing);
         partitions.setPhase(partition, before.retryAt(clocks.monotonicNanos() + pause));
         telemetry.alarms().raise(Alarm.KAFKA_PARTITION_UNPLACED, partition.toString(),
@@ -248,12 +249,12 @@ final class StartOffsetChooser {
         long wanted = known.next();
         // The broker lacks records that are settled already, so their offsets belong to other records, or soon will.
         boolean hasShrunk = known.end() > found.end;
-        boolean there = wanted >= range.first() && !hasShrunk;
-        long begin = there ? wanted : fromFirst ? range.first() : range.end();
+        boolean isAvailable = wanted >= range.first() && !hasShrunk;
+        long begin = isAvailable ? wanted : fromFirst ? range.first() : range.end();
         client.resume(partition, begin);
         Range before = unread.remove(partition);
         // The brokers delete committed offsets together with their topic. A restart has reported the loss already.
-        if (before != null && (!isKnown || hasShrunk) && !known.equals(Unplaced.BEGINNING)) {
+        if (before != null && (!isKnown || hasShrunk) && !known.equals(AwaitingOffset.BEGINNING)) {
             String why = "the topic was created again before they were read, or the broker has lost its end";
             lost.add(partition, before.first(), before.end() - 1, why);
         } else if (hasShrunk) {
@@ -274,7 +275,7 @@ final class StartOffsetChooser {
         PartitionProgress progress = isProgressValid ? known : new PartitionProgress(begin, "");
         // A reader commits before it sends, so it cannot have sent records of a partition without a commit. The live
         // nodes are asked all the same, in case the operator has deleted the commit.
-        boolean isNew = hasGroupRead && !isKnown && !known.equals(Unplaced.BEGINNING);
+        boolean isNew = hasGroupRead && !isKnown && !known.equals(AwaitingOffset.BEGINNING);
         KafkaRecordHolders holders = isNew ? gateway.routedNodes() : progress.holders();
         KafkaAssignment assignment = gateway.newAssignment(found.end, PartitionProgress.MAX_AHEAD, holders);
         PartitionReadState state =

@@ -225,7 +225,8 @@ public final class TopicMapping {
     /// stored only once.
     ///
     /// @param timeMillis as in [KafkaRecord#timeMillis]
-    public ExportRequest request(Stream stream, RequestBody body, SourceRange place, long timeMillis, boolean apart) {
+    public ExportRequest request(Stream stream, RequestBody body, SourceRange place, long timeMillis,
+            boolean needsOwnBatch) {
         return new ExportRequest(
                 new Caller(stream.tenant(), KafkaSource.SOURCE, Set.of(stream.signal()), serviceOf(place.topic())),
                 stream.signal(),
@@ -234,7 +235,7 @@ public final class TopicMapping {
                 null,
                 place,
                 format.isLogLines() ? Math.max(timeMillis, 0) : 0,
-                apart,
+                needsOwnBatch,
                 KafkaSource.SOURCE);
     }
 

@@ -189,7 +189,7 @@ class MovedResourcesTest {
 
         assertThat(send("n2", TestBatches.of("a"))).isEqualTo(accepted(1, 0));
         assertThat(send("n2", TestBatches.of("b"))).isEqualTo(accepted(1, 0));
-        assertThat(late.waitedNanos).isEqualTo(ReroutedDuplicateLookup.PATIENCE.toNanos());
+        assertThat(late.waitedNanos).isEqualTo(ReroutedDuplicateLookup.TIMEOUT.toNanos());
         assertThat(telemetry.metrics().questions.labelValues("unanswered").get()).isEqualTo(2);
 
         node("n1").late = null;

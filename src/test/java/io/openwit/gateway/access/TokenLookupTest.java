@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.keys.ConfigValues;
-import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Signal;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.reload.InvalidConfigFileException;
@@ -276,16 +276,16 @@ class TokenLookupTest {
     void strangersForeignTenantsAndForeignSignalsAreRefusedEachInItsWay() throws Exception {
         Authenticator authenticator = new Authenticator(open("web-1 secret-1 acme"), HEADERS);
 
-        assertThat(refusal(authenticator, Map.of(), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
+        assertThat(refusal(authenticator, Map.of(), Signal.LOGS)).isEqualTo(Cause.UNAUTHENTICATED);
         assertThat(refusal(authenticator, Map.of("authorization", "Bearer wrong"), Signal.LOGS))
-                .isEqualTo(Refusal.UNAUTHENTICATED);
+                .isEqualTo(Cause.UNAUTHENTICATED);
         assertThat(refusal(
                 authenticator,
                 Map.of("authorization", "Bearer secret-1", "x-openwit-tenant", "other"),
                 Signal.LOGS))
-                .isEqualTo(Refusal.FORBIDDEN);
+                .isEqualTo(Cause.FORBIDDEN);
         assertThat(refusal(authenticator, Map.of("authorization", "Bearer secret-1"), Signal.METRICS))
-                .isEqualTo(Refusal.FORBIDDEN);
+                .isEqualTo(Cause.FORBIDDEN);
     }
 
     @Test
@@ -345,11 +345,11 @@ class TokenLookupTest {
             assertThat(open.authenticate(peer(sent::get), Signal.LOGS))
                     .isInstanceOfSatisfying(Known.class, known -> assertThat(known.caller().tenant()).isEqualTo(ACME));
         }
-        assertThat(refusal(open, Map.of("x-scope-orgid", "a|b"), Signal.LOGS)).isEqualTo(Refusal.MALFORMED);
+        assertThat(refusal(open, Map.of("x-scope-orgid", "a|b"), Signal.LOGS)).isEqualTo(Cause.MALFORMED);
         assertThat(refusal(open, Map.of("x-scope-orgid", "a", "x-openwit-tenant", "b"), Signal.LOGS))
-                .isEqualTo(Refusal.MALFORMED);
+                .isEqualTo(Cause.MALFORMED);
         assertThat(refusal(closed, Map.of("x-auth-token", "secret-1", "x-scope-orgid", "other"), Signal.LOGS))
-                .isEqualTo(Refusal.FORBIDDEN);
+                .isEqualTo(Cause.FORBIDDEN);
     }
 
     @Test
@@ -362,12 +362,12 @@ class TokenLookupTest {
                     assertThat(known.caller().tenant()).isEqualTo(ACME);
                     assertThat(known.caller().signals()).containsExactlyInAnyOrder(Signal.LOGS, Signal.TRACES);
                 });
-        assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.METRICS)).isEqualTo(Refusal.FORBIDDEN);
+        assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.METRICS)).isEqualTo(Cause.FORBIDDEN);
         assertThat(refusal(authenticator, certified("acme", Map.of("x-openwit-tenant", "other")), Signal.LOGS))
-                .isEqualTo(Refusal.FORBIDDEN);
+                .isEqualTo(Cause.FORBIDDEN);
         for (String stranger : List.of("nobody", "", "../acme")) {
             assertThat(refusal(authenticator, certified(stranger, Map.of()), Signal.LOGS))
-                    .isEqualTo(Refusal.UNAUTHENTICATED);
+                    .isEqualTo(Cause.UNAUTHENTICATED);
         }
     }
 
@@ -388,7 +388,7 @@ class TokenLookupTest {
         ReloadedTokensFile tokens = ReloadedTokensFile.open(file, clocks, telemetry);
         Authenticator authenticator = new Authenticator(tokens, HEADERS);
 
-        assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.LOGS)).isEqualTo(Refusal.UNAUTHENTICATED);
+        assertThat(refusal(authenticator, certified("acme", Map.of()), Signal.LOGS)).isEqualTo(Cause.UNAUTHENTICATED);
     }
 
     @Test
@@ -402,7 +402,7 @@ class TokenLookupTest {
                         Known.class,
                         known -> assertThat(known.caller().tenant()).isEqualTo(new TenantId("other")));
         assertThat(refusal(authenticator, certified("acme", Map.of("authorization", "Bearer wrong")), Signal.LOGS))
-                .isEqualTo(Refusal.UNAUTHENTICATED);
+                .isEqualTo(Cause.UNAUTHENTICATED);
     }
 
     @Test
@@ -416,7 +416,7 @@ class TokenLookupTest {
                 .isInstanceOfSatisfying(
                         Known.class, known -> assertThat(known.caller().tenant()).isEqualTo(ACME));
         for (String bad : List.of("", "../x", "%252e", "a\0b", "x".repeat(10_000))) {
-            assertThat(refusal(open, Map.of("x-openwit-tenant", bad), Signal.LOGS)).isEqualTo(Refusal.MALFORMED);
+            assertThat(refusal(open, Map.of("x-openwit-tenant", bad), Signal.LOGS)).isEqualTo(Cause.MALFORMED);
         }
     }
 
@@ -434,12 +434,12 @@ class TokenLookupTest {
         }
     }
 
-    private static Refusal refusal(Authenticator authenticator, Map<String, String> headers, Signal signal) {
+    private static Cause refusal(Authenticator authenticator, Map<String, String> headers, Signal signal) {
         return refusal(authenticator, peer(headers::get), signal);
     }
 
-    private static Refusal refusal(Authenticator authenticator, UnauthenticatedClient peer, Signal signal) {
-        return ((Refused) authenticator.authenticate(peer, signal)).outcome().refusal();
+    private static Cause refusal(Authenticator authenticator, UnauthenticatedClient peer, Signal signal) {
+        return ((Refused) authenticator.authenticate(peer, signal)).outcome().cause();
     }
 
     private static UnauthenticatedClient peer(Function<String, String> header) {

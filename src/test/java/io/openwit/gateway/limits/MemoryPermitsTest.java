@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.base.model.Outcome;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.TenantId;
 import io.openwit.base.telemetry.Telemetry;
@@ -110,7 +110,7 @@ class MemoryPermitsTest {
             assertThat(refusal(() -> body.write(new byte[1], 0, 1)))
                     .isInstanceOfSatisfying(
                             Rejected.class,
-                            rejected -> assertThat(rejected.refusal()).isEqualTo(Refusal.TOO_LARGE));
+                            rejected -> assertThat(rejected.cause()).isEqualTo(Cause.TOO_LARGE));
             assertThat(refusal(() -> body.expect(1L << 40))).isInstanceOf(Rejected.class);
         }
         assertThat(at.telemetry.metrics().requestsRefused.labelValues("grpc", "too_large").get())
@@ -231,14 +231,14 @@ class MemoryPermitsTest {
     private static void assertTooLarge(Call call) {
         assertThat(call.outcome())
                 .isInstanceOfSatisfying(
-                        Rejected.class, rejected -> assertThat(rejected.refusal()).isEqualTo(Refusal.TOO_LARGE));
+                        Rejected.class, rejected -> assertThat(rejected.cause()).isEqualTo(Cause.TOO_LARGE));
     }
 
     @Test
     void anIdempotencyKeyBeyondItsLimitIsMalformed() {
         assertThat(at.export(LogsRequest.of(1), ACME, "http", RequestEncoding.PROTOBUF, "k".repeat(129)))
                 .isInstanceOfSatisfying(
-                        Rejected.class, rejected -> assertThat(rejected.refusal()).isEqualTo(Refusal.MALFORMED));
+                        Rejected.class, rejected -> assertThat(rejected.cause()).isEqualTo(Cause.MALFORMED));
     }
 
     @Test

@@ -17,7 +17,7 @@ import io.openwit.base.disk.Disk;
 import io.openwit.base.disk.DiskFile;
 import io.openwit.base.disk.FileSystemDisk;
 import io.openwit.base.model.Outcome;
-import io.openwit.base.model.Outcome.Refusal;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Signal;
 import io.openwit.guards.Effort;
 import io.openwit.source.SourceFixture;
@@ -238,7 +238,7 @@ class KafkaDeadLetterTest extends KafkaSourceFixture {
     void aBatchThatTheNodeRefusesCondemnsNoOtherRecord() throws Exception {
         broker.create(topic, 2);
         server.node = batch -> batch.header().rows() % 2 == 1
-                ? new Outcome.Rejected(Refusal.TOO_LARGE, "it does not fit")
+                ? new Outcome.Rejected(Cause.TOO_LARGE, "it does not fit")
                 : new Outcome.Accepted(batch.header().rows(), 0, 0, "");
         sendWithOneOddRecord();
         run();

@@ -234,7 +234,7 @@ class StalledPartitionWatchTest {
     @Test
     void aRecreatedTopicDoesNotShowTheLagOfTheOldOne() {
         hangs = true;
-        partitions.unplace(OWN, AssignedPartition.Unplaced.BEGINNING, false);
+        partitions.awaitOffset(OWN, AssignedPartition.AwaitingOffset.BEGINNING, false);
         partitions.begin(readerAt(0));
         pass(1);
 

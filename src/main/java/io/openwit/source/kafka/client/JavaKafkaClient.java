@@ -92,7 +92,7 @@ final class JavaKafkaClient implements KafkaClient {
     private @Nullable OffsetOutOfRangeException outOfRange;
 
     /// Set when the client can never read again; each further poll throws it.
-    private @Nullable KafkaFailure end;
+    private @Nullable KafkaFailure fatalError;
 
     /// @param subscription a regular expression
     /// @param queries closed with this
@@ -181,8 +181,8 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public void poll(Duration limit, Receiver to) throws KafkaFailure {
-        if (end != null) {
-            throw end;
+        if (fatalError != null) {
+            throw fatalError;
         }
         receiver = to;
         if (isOutdated) {
@@ -196,7 +196,7 @@ final class JavaKafkaClient implements KafkaClient {
             if (polled.isEmpty()) {
                 ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(limit);
                 records.nextOffsets().forEach((partition, next) -> polled.put(
-                        own(partition), new Polled(records.records(partition).iterator(), next.offset())));
+                        fromKafka(partition), new Polled(records.records(partition).iterator(), next.offset())));
             }
             deliver(to);
         } catch (UnsupportedVersionException e) {
@@ -214,33 +214,34 @@ final class JavaKafkaClient implements KafkaClient {
                     consumer.seek(partition, next.offset()); // the source sees the lower offset of the next record
                 } else {
                     consumer.pause(Set.of(partition));
-                    to.onOffsetOutOfRange(own(partition));
+                    to.onOffsetOutOfRange(fromKafka(partition));
                 }
             }
         } catch (FencedInstanceIdException e) {
-            end = KafkaFailure.fenced(words(e), properties);
+            fatalError = KafkaFailure.fenced(messages(e), properties);
             // The client would go on reading partitions that belong to another member.
-            to.onPartitionsRevoked(consumer.assignment().stream().map(JavaKafkaClient::own).toList(), true);
-            throw end;
+            to.onPartitionsRevoked(consumer.assignment().stream().map(JavaKafkaClient::fromKafka).toList(), true);
+            throw fatalError;
         } catch (TopicAuthorizationException e) {
             List<KafkaPartition> forbidden = consumer.assignment().stream()
                     .filter(partition -> e.unauthorizedTopics().contains(partition.topic()))
-                    .map(JavaKafkaClient::own)
+                    .map(JavaKafkaClient::fromKafka)
                     .toList();
             if (forbidden.isEmpty()) {
                 throw failure(e);
             }
-            forbidden.forEach(partition -> to.onFetchError(partition, words(e)));
+            forbidden.forEach(partition -> to.onFetchError(partition, messages(e)));
         } catch (KafkaException e) {
             TopicPartition partition = unread(e).orElseThrow(() -> failure(e));
             forget(partition);
-            String words = words(e);
-            Matcher damaged = DAMAGED.matcher(words);
+            String messages = messages(e);
+            Matcher damaged = DAMAGED.matcher(messages);
             if (damaged.find()) {
-                to.onDamagedBatch(own(partition), damaged.group(1) == null ? -1 : Long.parseLong(damaged.group(1)),
-                        words);
+                to.onDamagedBatch(fromKafka(partition),
+                        damaged.group(1) == null ? -1 : Long.parseLong(damaged.group(1)),
+                        messages);
             } else {
-                to.onFetchError(own(partition), words);
+                to.onFetchError(fromKafka(partition), messages);
             }
         }
     }
@@ -250,7 +251,7 @@ final class JavaKafkaClient implements KafkaClient {
         while (!polled.isEmpty() && to.hasRoom()) {
             Map.Entry<KafkaPartition, Polled> first = polled.firstEntry();
             if (first.getValue().records.hasNext()) {
-                to.onRecord(new Lent(first.getKey(), first.getValue().records.next()));
+                to.onRecord(new JavaRecord(first.getKey(), first.getValue().records.next()));
             } else {
                 polled.pollFirstEntry();
                 to.onOffsetReached(first.getKey(), first.getValue().next);
@@ -284,10 +285,10 @@ final class JavaKafkaClient implements KafkaClient {
 
     /// The partition whose next record cannot be read. Only the message of the exception names it.
     private Optional<TopicPartition> unread(KafkaException e) {
-        String words = String.valueOf(e.getMessage());
+        String messages = String.valueOf(e.getMessage());
         return consumer.assignment().stream()
-                .filter(partition -> words.contains(" from " + partition + ". ")
-                        || words.endsWith(" topic-partition " + partition))
+                .filter(partition -> messages.contains(" from " + partition + ". ")
+                        || messages.endsWith(" topic-partition " + partition))
                 .findFirst();
     }
 
@@ -308,7 +309,7 @@ final class JavaKafkaClient implements KafkaClient {
         consumer.resume(others);
     }
 
-    private record Lent(KafkaPartition partition, ConsumerRecord<ByteBuffer, ByteBuffer> record)
+    private record JavaRecord(KafkaPartition partition, ConsumerRecord<ByteBuffer, ByteBuffer> record)
             implements
                 KafkaRecord {
         @Override
@@ -355,7 +356,7 @@ final class JavaKafkaClient implements KafkaClient {
             partitions.forEach(partition -> consumer.seek(partition, 0));
             Receiver to = receiver;
             if (to != null) {
-                partitions.forEach(partition -> to.onPartitionAssigned(own(partition)));
+                partitions.forEach(partition -> to.onPartitionAssigned(fromKafka(partition)));
             }
         }
 
@@ -373,7 +374,7 @@ final class JavaKafkaClient implements KafkaClient {
         private void revoke(Collection<TopicPartition> partitions, boolean lost) {
             Receiver to = receiver;
             if (to != null) {
-                to.onPartitionsRevoked(partitions.stream().map(JavaKafkaClient::own).toList(), lost);
+                to.onPartitionsRevoked(partitions.stream().map(JavaKafkaClient::fromKafka).toList(), lost);
             }
         }
     }
@@ -418,7 +419,7 @@ final class JavaKafkaClient implements KafkaClient {
             return;
         }
         if (failure == null) {
-            offsets.forEach((partition, next) -> to.onCommit(own(partition), progress(next)));
+            offsets.forEach((partition, next) -> to.onCommit(fromKafka(partition), progress(next)));
         } else {
             to.onCommitFailed(failure(failure));
         }
@@ -430,7 +431,7 @@ final class JavaKafkaClient implements KafkaClient {
         Map<KafkaPartition, PartitionProgress> committed = new HashMap<>();
         callClient(() -> consumer.committed(toKafka(partitions), ANSWER_LIMIT)).forEach((partition, next) -> {
             if (next != null) {
-                committed.put(own(partition), progress(next));
+                committed.put(fromKafka(partition), progress(next));
             }
         });
         return committed;
@@ -443,7 +444,7 @@ final class JavaKafkaClient implements KafkaClient {
         Map<TopicPartition, Long> firsts = callClient(() -> consumer.beginningOffsets(theirs, ANSWER_LIMIT));
         Map<TopicPartition, Long> ends = callClient(() -> consumer.endOffsets(theirs, ANSWER_LIMIT));
         for (TopicPartition partition : theirs) {
-            ranges.put(own(partition), new Range(value(firsts, partition), value(ends, partition)));
+            ranges.put(fromKafka(partition), new Range(value(firsts, partition), value(ends, partition)));
         }
         return ranges;
     }
@@ -493,7 +494,7 @@ final class JavaKafkaClient implements KafkaClient {
                 KafkaClientOpener.hasOwnInstanceId(properties)
                         ? CloseOptions.GroupMembershipOperation.LEAVE_GROUP
                         : CloseOptions.GroupMembershipOperation.DEFAULT));
-        if (!isMember && end == null) {
+        if (!isMember && fatalError == null) {
             queries.removeMember();
         }
         queries.close();
@@ -503,7 +504,7 @@ final class JavaKafkaClient implements KafkaClient {
         return new PartitionProgress(next.offset(), next.metadata());
     }
 
-    static KafkaPartition own(TopicPartition partition) {
+    static KafkaPartition fromKafka(TopicPartition partition) {
         return new KafkaPartition(partition.topic(), partition.partition());
     }
 
@@ -516,7 +517,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     private static KafkaFailure failure(Exception e) {
-        return new KafkaFailure(words(e), e, switch (e) {
+        return new KafkaFailure(messages(e), e, switch (e) {
             case OffsetMetadataTooLarge _ -> KafkaFailure.Kind.TOO_LONG;
             case RebalanceInProgressException _ -> KafkaFailure.Kind.REBALANCE;
             case InvalidSessionTimeoutException _ -> KafkaFailure.Kind.SESSION_REFUSED;
@@ -533,7 +534,7 @@ final class JavaKafkaClient implements KafkaClient {
     }
 
     /// The messages of an exception and its causes, which most often say more.
-    private static String words(Exception e) {
+    private static String messages(Exception e) {
         return Stream.iterate((Throwable) e, cause -> cause != null, Throwable::getCause)
                 .map(FailureText::of)
                 .distinct()

@@ -89,8 +89,8 @@ public final class Librdkafka {
 
     /// In versions from the first of these to before the second, a seek takes its timeout in microseconds instead of
     /// milliseconds.
-    private static final int HASTY_SEEKS = 0x01090000;
-    private static final int PATIENT_SEEKS = 0x02010000;
+    private static final int VERSION_1_9 = 0x01090000;
+    private static final int VERSION_2_1 = 0x02010000;
 
     /// The first version with `rd_kafka_sasl_set_credentials`.
     private static final int WITH_WAKEUP = 0x02000000;
@@ -206,7 +206,7 @@ public final class Librdkafka {
     }
 
     static int seekLimit(int millis, int version) {
-        return version >= HASTY_SEEKS && version < PATIENT_SEEKS ? millis * 1_000 : millis;
+        return version >= VERSION_1_9 && version < VERSION_2_1 ? millis * 1_000 : millis;
     }
 
     /// The properties that this version gets unless the operator sets them.

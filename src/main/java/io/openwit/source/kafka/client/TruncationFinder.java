@@ -91,7 +91,7 @@ final class TruncationFinder {
                 for (TopicPartition partition : e.partitions()) {
                     // A leader that knows no such epoch has lost all records.
                     OffsetAndMetadata first = e.divergentOffsets().get(partition);
-                    found.put(JavaKafkaClient.own(partition), first == null ? 0 : first.offset());
+                    found.put(JavaKafkaClient.fromKafka(partition), first == null ? 0 : first.offset());
                     consumer.seek(partition, 0);
                 }
             }

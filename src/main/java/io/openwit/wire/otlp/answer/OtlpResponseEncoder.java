@@ -10,8 +10,8 @@ import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
 import io.openwit.base.model.JsonStrings;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
@@ -68,7 +68,7 @@ public final class OtlpResponseEncoder {
 
     /// Returns the status of a rejection.
     public static RpcStatus status(Rejected rejected) {
-        return new RpcStatus(code(rejected.refusal()), rejected.detail());
+        return new RpcStatus(code(rejected.cause()), rejected.detail());
     }
 
     /// Returns the status of a temporary refusal. It always names the delay: without one, a Collector drops the data.
@@ -84,8 +84,8 @@ public final class OtlpResponseEncoder {
         return new RpcStatus(Code.UNAVAILABLE, unavailable.detail(), Optional.of(RETRY_DELAY));
     }
 
-    private static Code code(Refusal refusal) {
-        return switch (refusal) {
+    private static Code code(Cause cause) {
+        return switch (cause) {
             case MALFORMED -> Code.INVALID_ARGUMENT;
             case UNAUTHENTICATED -> Code.UNAUTHENTICATED;
             case FORBIDDEN -> Code.PERMISSION_DENIED;

@@ -16,8 +16,8 @@ import io.opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceResponse;
 import io.opentelemetry.proto.collector.trace.v1.ExportTracePartialSuccess;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceResponse;
 import io.openwit.base.model.Outcome.Accepted;
-import io.openwit.base.model.Outcome.Refusal;
 import io.openwit.base.model.Outcome.Rejected;
+import io.openwit.base.model.Outcome.Rejected.Cause;
 import io.openwit.base.model.Outcome.Throttled;
 import io.openwit.base.model.Outcome.Unavailable;
 import io.openwit.base.model.Signal;
@@ -74,11 +74,11 @@ class OtlpResponseEncoderTest {
 
     @ParameterizedTest
     @EnumSource
-    void aRefusalForGoodHasACodeAndNoDelay(Refusal refusal) throws Exception {
-        RpcStatus status = OtlpResponseEncoder.status(new Rejected(refusal, REASON));
+    void aRefusalForGoodHasACodeAndNoDelay(Cause cause) throws Exception {
+        RpcStatus status = OtlpResponseEncoder.status(new Rejected(cause, REASON));
 
         assertThat(status.code().number())
-                .isEqualTo(switch (refusal) {
+                .isEqualTo(switch (cause) {
                     case MALFORMED -> com.google.rpc.Code.INVALID_ARGUMENT_VALUE;
                     case UNAUTHENTICATED -> com.google.rpc.Code.UNAUTHENTICATED_VALUE;
                     case FORBIDDEN -> com.google.rpc.Code.PERMISSION_DENIED_VALUE;
