@@ -1,6 +1,7 @@
 /// A gateway's choice among the ingest nodes. `docs/internals/cluster.md` has a table of the mechanisms.
 ///
 /// - [IngestNodeRouteUpdater] keeps the routing table, and [StandaloneMemberRoutes] adapts it for a standalone node.
+/// - [IngestNodeLinks] has a connection and an [IngestNodeProbe] for each node.
 /// - [ReroutedDuplicateLookup] asks the [UnsettledNodes] for duplicates after resources have moved.
 /// - [KafkaOffsetClaimer] claims offsets at the nodes that may have their records.
 @NullMarked
