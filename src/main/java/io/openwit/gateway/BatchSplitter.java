@@ -1,11 +1,9 @@
 package io.openwit.gateway;
 
 import io.openwit.base.model.Batch;
-import io.openwit.base.model.BatchConsumer;
 import io.openwit.base.model.BatchHeader;
 import io.openwit.base.model.BatchHeader.SourceRange;
 import io.openwit.base.model.BatchId;
-import io.openwit.base.model.DuplicateLookup;
 import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.telemetry.BatchSamplingMark;
@@ -13,7 +11,6 @@ import io.openwit.wire.columnar.BatchSealer;
 import io.openwit.wire.columnar.read.DecodedBatchRows;
 import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -30,8 +27,6 @@ final class BatchSplitter {
 
     /// The slices of Kafka records share their offsets, so the ingest node compares each with all earlier ones.
     private static final int MAX_KAFKA_SLICES = 1_024;
-
-    private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(1);
 
     /// Odd, so that different cuts of a part get different fingerprints. Stored fingerprints depend on it.
     private static final long CUT_FACTOR = 0x9E3779B97F4A7C15L;
@@ -58,14 +53,7 @@ final class BatchSplitter {
         header = whole.header();
         boolean isFromKafka = !header.sources().isEmpty();
         maxRows = isFromKafka ? Math.max(batchSize, Math.ceilDiv(header.rows(), MAX_KAFKA_SLICES)) : batchSize;
-        stored = isFromKafka || route.failing().getAsBoolean() ? RowMask.NONE : lookUp(route.node());
-    }
-
-    private RowMask lookUp(BatchConsumer node) {
-        if (node instanceof DuplicateLookup lookup) {
-            return DuplicateLookup.await(lookup.recognise(header.copy()), LOOKUP_LIMIT.toNanos()).orElse(RowMask.NONE);
-        }
-        return node instanceof ClusterIngestNode member ? member.lookUp(whole, true) : RowMask.NONE;
+        stored = isFromKafka ? RowMask.NONE : route.lookUp(whole);
     }
 
     /// The next slices in the order of their rows. They end when they take as much memory as the whole batch.

@@ -171,7 +171,7 @@ public final class Gateway implements AutoCloseable {
 
     /// Whether this gateway follows the cluster, and so asks the ingest nodes about Kafka's uncommitted records.
     public boolean isInCluster() {
-        return shared.routes().get().nodes().getFirst().node() instanceof ClusterIngestNode;
+        return shared.routes().get().nodes().getFirst().member().isPresent();
     }
 
     /// The ingest nodes that take new rows.
@@ -185,10 +185,10 @@ public final class Gateway implements AutoCloseable {
     ///
     /// @param listed the nodes that the partition's last commit lists; the others as in [KafkaAssignment]
     public KafkaAssignment newAssignment(long end, int maxInFlight, KafkaRecordHolders listed) {
-        return shared.routes().get().nodes().getFirst().node() instanceof ClusterIngestNode node
-                ? new KafkaAssignment(end, maxInFlight, node.inherit(listed),
-                        other -> shared.routes().get().table().nodes().contains(other.value()))
-                : new KafkaAssignment(Long.MAX_VALUE, maxInFlight, KafkaRecordHolders.ANY);
+        return shared.routes().get().nodes().getFirst().member()
+                .map(node -> new KafkaAssignment(end, maxInFlight, node.inherit(listed),
+                        other -> shared.routes().get().table().nodes().contains(other.value())))
+                .orElseGet(() -> new KafkaAssignment(Long.MAX_VALUE, maxInFlight, KafkaRecordHolders.ANY));
     }
 
     /// Begins a run of Kafka records. It gets no larger than the tenant's quota allows in a second.

@@ -137,7 +137,7 @@ final class IngestNodeDelivery {
         if (to.node() instanceof AsyncBatchConsumer queue) {
             return submit(queue, inFlight);
         }
-        if (to.node() instanceof ClusterIngestNode && parts.stream().anyMatch(p -> p.request().isFromKafka())) {
+        if (to.member().isPresent() && parts.stream().anyMatch(p -> p.request().isFromKafka())) {
             onThread(onEnd, () -> onEnd.accept(deliverRecords(inFlight)));
         } else {
             onThread(onEnd, () -> end(inFlight, consume(to, batch)));

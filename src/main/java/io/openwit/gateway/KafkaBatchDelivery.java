@@ -283,7 +283,7 @@ final class KafkaBatchDelivery {
     }
 
     private ClusterIngestNode node() {
-        return (ClusterIngestNode) to.node();
+        return to.member().orElseThrow();
     }
 
     private long now() {
