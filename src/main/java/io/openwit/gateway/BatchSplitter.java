@@ -8,8 +8,6 @@ import io.openwit.base.model.MalformedBatchException;
 import io.openwit.base.model.RowMask;
 import io.openwit.base.telemetry.BatchSamplingMark;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.DecodedBatchRows;
-import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,11 +60,8 @@ final class BatchSplitter {
     /// @param isOrdered whether later batches wait for the last slice, so that each further call costs them a round
     ///     trip. Then the slices may take twice the bytes of their OTLP
     List<Batch> next(boolean isOrdered) throws MalformedBatchException {
-        List<Batch> slices = new ArrayList<>();
-        // Opened rows are several times as large, so a gateway opens one batch at a time.
-        synchronized (shared) {
-            DecodedBatchRows opened = new SealedBatchDecoder(KafkaBatchDelivery.MAX_OPENED_BYTES)
-                    .open(header.signal(), whole.rows().duplicate());
+        return shared.opener().open(whole, opened -> {
+            List<Batch> slices = new ArrayList<>();
             BatchSealer sealer = new BatchSealer(BatchSealer.Codec.LZ4_FRAME, shared.buffers()::room);
             SelectedRowsBatchBuilder copy = new SelectedRowsBatchBuilder();
             long bytesLeft = Math.max(whole.rows().array().length, isOrdered ? 2L * header.sourceBytes() : 0);
@@ -77,8 +72,8 @@ final class BatchSplitter {
                 slices.add(new Batch(next, copy.seal(sealer)).routedBy(whole.routingHashes()));
                 bytesLeft -= slices.getLast().rows().array().length;
             } while (row < header.rows() && bytesLeft > 0 && slices.size() < MAX_SLICES_IN_FLIGHT && !isAtLastCut());
-        }
-        return slices;
+            return slices;
+        });
     }
 
     private boolean isAtLastCut() {

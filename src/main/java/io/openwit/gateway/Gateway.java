@@ -124,7 +124,7 @@ public final class Gateway implements AutoCloseable {
         shared = new GatewayDependencies(
                 config, nodes.routes(), nodes.key(), clocks, nodes.clockSuspect(), policy.rules(), policy.rejects(),
                 telemetry, permits, admission.buffers(), new BatchOriginGenerator(incarnation), rules.schemas(),
-                rules.watch(), HeavyRequestTurn.turnsOf(config.limits().workers()));
+                rules.watch(), HeavyRequestTurn.turnsOf(config.limits().workers()), new SealedBatchOpener());
         IngestNodeDelivery delivery = new IngestNodeDelivery(shared, jitter, environment.virtualThreads());
         for (int i = 0; i < config.limits().workers(); i++) {
             workers.add(new GatewayWorker(shared, delivery));

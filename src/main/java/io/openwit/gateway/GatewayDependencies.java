@@ -20,4 +20,4 @@ record GatewayDependencies(
         BooleanSupplier clockSuspect,
         RowRuleSupplier rules, RejectedRowSink rejects, Telemetry telemetry, MemoryPermits permits, BufferPool buffers,
         BatchOriginGenerator origins,
-        SeenAttributeTypes schemas, RuleWatch ruleWatch, Semaphore heavyTurns) {}
+        SeenAttributeTypes schemas, RuleWatch ruleWatch, Semaphore heavyTurns, SealedBatchOpener opener) {}

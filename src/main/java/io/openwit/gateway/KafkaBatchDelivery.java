@@ -19,8 +19,6 @@ import io.openwit.base.telemetry.BatchSamplingMark;
 import io.openwit.gateway.OpenBatch.Part;
 import io.openwit.gateway.limits.Jitter;
 import io.openwit.wire.columnar.BatchSealer;
-import io.openwit.wire.columnar.read.DecodedBatchRows;
-import io.openwit.wire.columnar.read.SealedBatchDecoder;
 import io.openwit.wire.columnar.read.SelectedRowsBatchBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,9 +46,6 @@ final class KafkaBatchDelivery {
 
     /// A commit usually takes a few milliseconds.
     private static final Backoff COMMIT_BACKOFF = new Backoff(Duration.ofMillis(4), Duration.ofMillis(200));
-
-    /// The memory for a batch that is decoded to remove rows.
-    static final long MAX_OPENED_BYTES = 512L << 20;
 
     /// What the batch does next. It begins with `Claim` if a node may have its records, and otherwise with `LookUp`.
     /// It ends in any state if one of its partitions is revoked, or if all its rows are duplicates.
@@ -306,12 +301,7 @@ final class KafkaBatchDelivery {
         kept.stream().forEach(row -> rest
                 .row(header.fingerprintHigh(row), header.fingerprintLow(row), header.matchesAlone(row))
                 .part(times[row], 0, 1, false));
-        // Decoded rows are several times as large, so a gateway decodes one batch at a time.
-        synchronized (shared) {
-            DecodedBatchRows opened =
-                    new SealedBatchDecoder(MAX_OPENED_BYTES).open(header.signal(), whole.rows().duplicate());
-            return new Batch(rest.finish(),
-                    SelectedRowsBatchBuilder.keep(opened, kept, new BatchSealer(BatchSealer.Codec.LZ4_FRAME)));
-        }
+        return new Batch(rest.finish(), shared.opener().open(whole,
+                opened -> SelectedRowsBatchBuilder.keep(opened, kept, new BatchSealer(BatchSealer.Codec.LZ4_FRAME))));
     }
 }
