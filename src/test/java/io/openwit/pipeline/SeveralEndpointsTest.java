@@ -16,12 +16,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -53,10 +50,11 @@ class SeveralEndpointsTest {
                 FakeStorage c = new FakeStorage(0)) {
             String toA = "a=grpc://127.0.0.1:" + a.port();
             settings.put("handoff.flight.endpoints", "[" + toA + ", b=grpc://127.0.0.1:" + portOfB + "]");
-            Set<String> ofA;
+            List<String> ofA = tenantsOfA();
             try (NodeProcess node = NodeProcess.start(directory, "standalone", settings)) {
                 post(node, FIRST);
-                ofA = awaitQuiet(a);
+                await().atMost(Duration.ofMinutes(2))
+                        .untilAsserted(() -> assertThat(rows(a, FIRST)).containsExactlyInAnyOrderElementsOf(ofA));
                 assertThat(ofA).isNotEmpty().hasSizeLessThan(TENANTS.size());
                 await().atMost(Duration.ofMinutes(2))
                         .until(() -> node.errors().contains("storage-unreachable: grpc://127.0.0.1:" + portOfB));
@@ -90,8 +88,7 @@ class SeveralEndpointsTest {
 
     @Test
     void aDeadLetterFollowsItsEndpointToANewAddressAlthoughItsTenantHasMoved() throws Exception {
-        RoutingTable two = new RoutingTable(List.of("a", "b"));
-        String ofA = TENANTS.stream().filter(name -> two.route(new TenantId(name), 0) == 0).findFirst().orElseThrow();
+        String ofA = tenantsOfA().getFirst();
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         try (FakeStorage a = new FakeStorage(0);
                 FakeStorage b = new FakeStorage(0);
@@ -166,13 +163,10 @@ class SeveralEndpointsTest {
         }
     }
 
-    /// The tenants whose rows the storage has, once no more rows arrive.
-    private static Set<String> awaitQuiet(FakeStorage storage) {
-        Set<Integer> sizes = new HashSet<>();
-        await().pollInterval(Duration.ofSeconds(2))
-                .atMost(Duration.ofSeconds(60))
-                .until(() -> !sizes.add(storage.received().size()) && !storage.received().isEmpty());
-        return new TreeSet<>(rows(storage, FIRST));
+    /// The tenants that go to the first of the endpoints `a` and `b`.
+    private static List<String> tenantsOfA() {
+        RoutingTable two = new RoutingTable(List.of("a", "b"));
+        return TENANTS.stream().filter(name -> two.route(new TenantId(name), 0) == 0).toList();
     }
 
     /// The tenants whose row with this number was sent to the storage. Repeated batches count once.

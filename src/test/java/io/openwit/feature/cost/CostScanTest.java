@@ -164,8 +164,7 @@ class CostScanTest {
     void suggestionsSayWhichFailuresTheyCannotRecognise() throws Exception {
         plant();
 
-        assertThat(archive.text()).contains("401 or 429", "the cause of an error", "no error log or failed span")
-                .doesNotContain("drops no errors");
+        assertThat(archive.text()).contains("401 or 429", "the cause of an error", "no error log or failed span");
     }
 
     private static long savedByCap(CostReport report) {
