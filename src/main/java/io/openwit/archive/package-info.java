@@ -1,5 +1,11 @@
-/// The archive, which is the long-term WAL. It follows the short-term WAL and writes Arrow streams per UTC day, tenant
-/// and signal.
+/// The long-term WAL. It follows the short-term WAL, and writes Arrow streams for each UTC day, tenant and signal.
+///
+/// - Promise: its position passes a batch only when the batch is durable here, or is recorded as a gap.
+/// - Threads: `archive` writes; no acknowledgement waits for it.
+/// - Read first: [ArchiveWriter] and [ArchiveReader], with `ArchivePowerCutTest`.
+///
+/// [ArchivePostgresIndexer] indexes the files, and `feature.restore` restores them.
+/// The sub-package `bucket` copies them to a bucket, `scan` reads both places, and `service` runs the follower.
 @NullMarked
 package io.openwit.archive;
 

@@ -1,4 +1,4 @@
-/// What all other packages stand on. It knows no stage of the pipeline.
+/// What all other packages stand on. It uses none of them, but has the types and the metrics that they share.
 ///
 /// | sub-package | has |
 /// |---|---|

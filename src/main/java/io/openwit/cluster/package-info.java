@@ -1,7 +1,11 @@
-/// One node's side of the cluster: routing, drain and fencing. The classes create no threads and open no connections,
-/// so tests run them without a process.
+/// Gossip, the control plane and routing.
 ///
-/// - Routing: [IngestNodeRouteUpdater] keeps a gateway's routes up to date.
+/// - Promise: gateways leave a dead ingest node within seconds, also without a control node or Postgres.
+/// - Threads: `routing` steps the routes. Gossip and the control plane each have their own.
+/// - Read first: `Membership`, `ControlPlane` and `IngestNodeRouteUpdater`, with `IngestNodeRouteUpdaterTest`.
+///
+/// This package itself has one node's side of the cluster:
+///
 /// - Drain: [DrainState] follows the operator's commands. [LocalMemberState] and [LocalMemberDescription] say what the
 ///   node announces.
 /// - Fencing: [StartEpochFinder] finds the epoch of a start, and [DuplicateNodeCheck] refuses a second process of a
@@ -11,6 +15,7 @@
 /// |---|---|
 /// | `gossip` | membership: which nodes are alive, and what they say about themselves |
 /// | `control` | the control plane, its tables in Postgres, and the routing table |
+/// | `routing` | a gateway's connections and probes, its duplicate lookups, and the claims of Kafka's offsets |
 @NullMarked
 package io.openwit.cluster;
 

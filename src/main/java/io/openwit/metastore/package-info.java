@@ -1,4 +1,8 @@
-/// Follows the WAL and writes batch ids, positions and states to Postgres. Acknowledgements never wait for it.
+/// Follows the WAL, and writes batch ids, WAL offsets and states to Postgres.
+///
+/// - Promise: no acknowledgement waits for Postgres. After an outage, it catches up from the headers that the WAL keeps.
+/// - Threads: `metastore` writes.
+/// - Read first: [MetastoreWriter] and [BatchTables], with `MetastoreWriterTest`.
 @NullMarked
 package io.openwit.metastore;
 

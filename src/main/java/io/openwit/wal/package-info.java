@@ -1,7 +1,11 @@
 /// The short-term WAL: an append-only sequence of batches in segment files, read by followers. It reads the header of a
 /// batch, never its rows.
 ///
-/// Read it from the bottom up:
+/// - Promise: a forced batch survives a crash, and stays until each follower that needs it has passed it.
+/// - Threads: `wal-writer` appends, the [WalHousekeeper] recycles segments, and each follower reads on its own thread.
+/// - Read first: [Wal] and [WalRecovery], with `CrashPointsTest`.
+///
+/// The layers, from the bottom up:
 ///
 /// - format: [SegmentHeader], [WalGroupHeader], [FrameHeader], [HeadsFileFingerprintSection], [FollowerPositionFile]
 /// - reading a file: [WalGroupReader], [FrameIterator]
@@ -12,8 +16,7 @@
 ///
 /// [WalVerifier] shares only the format, so that it finds errors in the rest.
 ///
-/// The sub-package `ingest` has the ingest node, which admits batches, finds duplicates and writes them here.
-/// `backlog` measures how far each follower is behind.
+/// The sub-package `follower` has the contract of a follower, and `backlog` measures how far each is behind.
 @NullMarked
 package io.openwit.wal;
 

@@ -123,6 +123,12 @@ class ArchitectureTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"source", "gateway", "bulk", "ingest", "wal", "archive", "handoff", "metastore", "cluster"})
+    void noStageUsesAFeature(String stage) {
+        assertThat(usesAtDepth(1).get(stage)).doesNotContainKeys("feature", "storage");
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {1, 2, Integer.MAX_VALUE})
     void packagesHaveNoCycles(int depth) {
         Map<String, Map<String, String>> uses = usesAtDepth(depth);
