@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -79,11 +78,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     private volatile String failure = "not connected yet";
     private volatile boolean closed;
 
-    /// Whether the node did not answer a batch in time. Until it answers one, batches are sent to it one at a time.
-    private volatile boolean isHalfOpen;
-
     private volatile long connectedNanos;
-    private final AtomicBoolean hasTrialInFlight = new AtomicBoolean();
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
@@ -174,9 +169,8 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         if (live == null) {
             return new Unavailable("ingest node " + config.address() + " cannot be reached: " + failure);
         }
-        // A batch that waits for a node that hangs holds memory that batches for other nodes need.
-        boolean isTrial = isHalfOpen && !live.isAnswering();
-        if (isTrial && !hasTrialInFlight.compareAndSet(false, true)) {
+        boolean isTrial = failureDetector.isHalfOpen() && !live.isAnswering();
+        if (isTrial && !failureDetector.tryBeginTrial()) {
             return new Unavailable(
                     "ingest node " + config.address() + " does not answer, and is tried with one batch at a time");
         }
@@ -187,7 +181,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         } finally {
             noteHealth(live);
             if (isTrial) {
-                hasTrialInFlight.set(false);
+                failureDetector.endTrial();
             }
         }
     }
@@ -211,11 +205,11 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
             return; // a late answer of an earlier stream says nothing about this one
         }
         if (used.isSilent()) {
-            isHalfOpen = true;
+            failureDetector.beginHalfOpen();
             raiseAlarm("ingest node " + config.address() + " is connected and has not answered for "
                     + config.answerTimeout().toMillis() + " ms: it is tried with one batch at a time");
-        } else if (isHalfOpen && used.isAnswering()) {
-            isHalfOpen = false;
+        } else if (failureDetector.isHalfOpen() && used.isAnswering()) {
+            failureDetector.endHalfOpen();
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
     }
@@ -254,9 +248,9 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
     /// Opens a stream if there is none and the pause is over. This takes at most the connect timeout.
     @Override
     public boolean step() {
-        if (isHalfOpen && !hasTrialInFlight.get() && connected()
+        if (failureDetector.awaitsTrial() && connected()
                 && clocks.monotonicNanos() - connectedNanos >= QUIET_NANOS) {
-            isHalfOpen = false;
+            failureDetector.endHalfOpen();
             // No batch has waited for an answer since.
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
@@ -385,7 +379,7 @@ public final class IngestClient implements BatchConsumer, DuplicateLookup, Stepp
         connectedNanos = clocks.monotonicNanos();
         stream = fresh;
         telemetry.metrics().bulkConnects.labelValues(config.address(), "connected").inc();
-        if (!isHalfOpen) {
+        if (!failureDetector.isHalfOpen()) {
             telemetry.alarms().clear(Alarm.INGEST_NODE_UNREACHABLE, config.address());
         }
         LOG.log(Level.INFO, "ingest node connected: address={0} node={1}", new Object[] {

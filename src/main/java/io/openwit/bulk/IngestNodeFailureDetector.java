@@ -3,12 +3,16 @@ package io.openwit.bulk;
 import io.openwit.base.model.Clocks;
 import io.openwit.base.stepper.Backoff;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Judges by the answers to a gateway whether an ingest node is failing, although it may be alive for gossip.
 /// Thread-safe.
 ///
 /// A failing node comes back when a stream to it is open and a pause is over. Then a single failure is enough to take
 /// it out again, and the pause doubles, so a node that only connects does not move resources back and forth.
+///
+/// After a batch has timed out, the node is *half-open*: it gets one batch at a time, because the batches that wait for
+/// it hold memory that those for other nodes need.
 final class IngestNodeFailureDetector {
     /// After this many failures in a row, the node is failing. An answer that the node has no room is no failure.
     static final int MAX_FAILURES = 3;
@@ -19,6 +23,8 @@ final class IngestNodeFailureDetector {
     private static final Backoff BACKOFF = new Backoff(FIRST_PAUSE, LONGEST_PAUSE);
 
     private final Clocks clocks;
+    private final AtomicBoolean hasTrialInFlight = new AtomicBoolean();
+    private volatile boolean isHalfOpen;
     private int failures;
     private boolean failing;
     private int pauses;
@@ -60,5 +66,30 @@ final class IngestNodeFailureDetector {
             failures = MAX_FAILURES - 1;
         }
         return failing;
+    }
+
+    void beginHalfOpen() {
+        isHalfOpen = true;
+    }
+
+    void endHalfOpen() {
+        isHalfOpen = false;
+    }
+
+    boolean isHalfOpen() {
+        return isHalfOpen;
+    }
+
+    boolean awaitsTrial() {
+        return isHalfOpen && !hasTrialInFlight.get();
+    }
+
+    /// @return false if another batch is trying the node; otherwise the caller must call [#endTrial]
+    boolean tryBeginTrial() {
+        return hasTrialInFlight.compareAndSet(false, true);
+    }
+
+    void endTrial() {
+        hasTrialInFlight.set(false);
     }
 }
