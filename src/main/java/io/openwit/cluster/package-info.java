@@ -14,8 +14,8 @@
 /// | sub-package | has |
 /// |---|---|
 /// | `gossip` | membership: which nodes are alive, and what they say about themselves |
-/// | `control` | the control plane, its tables in Postgres, and the routing table |
-/// | `routing` | a gateway's connections and probes, its duplicate lookups, and the claims of Kafka's offsets |
+/// | `control` | the control plane, its tables in Postgres, and the ranking of the nodes |
+/// | `routing` | a gateway's routing table and probes, its duplicate lookups, and the claims of Kafka's offsets |
 @NullMarked
 package io.openwit.cluster;
 

@@ -1,6 +1,7 @@
 /// Follows the WAL, and sends each batch to storage over Arrow Flight. Outputs use the same loop.
 ///
-/// - Promise: a batch is sent under the same id until it is answered, or kept as a dead letter.
+/// - Promise: a batch is sent under the same id until it is answered, or kept as a dead letter. Only an output
+///   may skip it, and records the gap.
 /// - Threads: one for each recipient, such as `handoff`.
 /// - Read first: [Handoff], and its [HandoffProtocol] `FlightHandoff`, with `StockFlightServerTest`.
 ///

@@ -1,7 +1,7 @@
 /// Receives rows over gRPC and HTTP, and from Kafka. This package reads and decompresses the bodies for all three.
 ///
-/// - Promise: a client's ACK and a Kafka commit follow the gateway's answer, and so the fsync.
-/// - Threads: Netty's event loops, which never wait for a disk, and the thread `kafka`.
+/// - Promise: a client's ACK and a Kafka commit follow the gateway's answer, and so by default the fsync.
+/// - Threads: Netty's event loops, which never wait for a disk, virtual threads for what blocks, and the thread `kafka`.
 /// - Read first: `IncomingGrpcExportCall`, `IncomingHttpExportCall` and `KafkaSource`, with `EachSourceTest`.
 ///
 /// | sub-package | has |
