@@ -306,7 +306,7 @@ class IncreasesTest {
                 .isZero();
     }
 
-    /// Also the benchmark of the view: it prints the CPU time for docs/reference/benchmarks.md.
+    /// Also the benchmark of the view: it prints the CPU time for docs/internals/measuring.md.
     @Test
     @Tag(Effort.NIGHTLY)
     void aDayOfTenThousandSeriesIsAnsweredWithinTheDefaultMemory(@TempDir Path other) throws Exception {
