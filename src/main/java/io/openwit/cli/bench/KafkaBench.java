@@ -27,6 +27,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import org.apache.kafka.common.Uuid;
 
 /// The benchmark of `bench kafka`: OpenWit and other programs read the same topics, in rounds that alternate.
 ///
@@ -162,7 +163,7 @@ public final class KafkaBench extends DiskWritingBench implements AutoCloseable 
         relay = new DelayingRelay(port, DISTANT_ROUND_TRIP);
         try {
             broker = new KafkaBrokerProcess(files, ",DISTANT://127.0.0.1:" + port, ",DISTANT://" + distantAddress(),
-                    BROKER_SETTINGS + brokerSettings);
+                    BROKER_SETTINGS + brokerSettings, Uuid.randomUuid());
         } catch (IOException | InterruptedException e) {
             relay.close();
             throw e;

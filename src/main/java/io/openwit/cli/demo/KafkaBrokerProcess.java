@@ -69,11 +69,12 @@ public class KafkaBrokerProcess implements AutoCloseable {
     /// @param listeners each with a comma before it: `,LOGIN://127.0.0.1:9093`
     protected KafkaBrokerProcess(Path directory, String listeners, String settings)
             throws IOException, InterruptedException {
-        this(directory, listeners, listeners, settings);
+        this(directory, listeners, listeners, settings, Uuid.randomUuid());
     }
 
     /// @param advertised the further listeners, with the addresses that clients are told
-    public KafkaBrokerProcess(Path directory, String listeners, String advertised, String settings)
+    /// @param cluster the same for all brokers of one cluster
+    public KafkaBrokerProcess(Path directory, String listeners, String advertised, String settings, Uuid cluster)
             throws IOException, InterruptedException {
         this.directory = directory;
         port = freePort();
@@ -93,7 +94,7 @@ public class KafkaBrokerProcess implements AutoCloseable {
                 group.initial.rebalance.delay.ms=0
                 auto.create.topics.enable=false
                 """.formatted(port, controller, directory.resolve("data"), listeners, advertised) + settings);
-        process = java("kafka.tools.StorageTool", "format", "-t", Uuid.randomUuid().toString(), "-c", properties());
+        process = java("kafka.tools.StorageTool", "format", "-t", cluster.toString(), "-c", properties());
         try {
             if (process.waitFor() != 0) {
                 throw new IOException(lastWords());

@@ -15,6 +15,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /// Three real brokers, of which the first is also the controller and coordinates all groups. Nodes reach each broker
@@ -25,6 +26,7 @@ public final class ThreeBrokers implements AutoCloseable {
     private final List<KafkaBrokerProcess> brokers = new ArrayList<>();
     private final List<CutProxy> proxies = new ArrayList<>();
     private final List<Integer> outsidePorts = new ArrayList<>();
+    private final Uuid cluster = Uuid.randomUuid();
     private final int quorumPort = KafkaBrokerProcess.freePort();
     private final int firstPort = KafkaBrokerProcess.freePort();
     private final Map<String, Object> inside = Map.of("bootstrap.servers", "127.0.0.1:" + firstPort);
@@ -59,7 +61,7 @@ public final class ThreeBrokers implements AutoCloseable {
                 INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT
                 """.formatted(id, id == 1 ? "broker,controller" : "broker", quorumPort, insidePort, address(id));
         brokers.add(new KafkaBrokerProcess(Files.createDirectory(directory.resolve("broker" + id)), listeners,
-                settings) {});
+                listeners, settings, cluster));
     }
 
     /// The address that a broker advertises to nodes.
