@@ -92,6 +92,7 @@ final class StartOffsetChooser {
     /// @param fetchedEnd the offset after the last record that was fetched
     /// @return the progress from which the partition is read again
     PartitionProgress onTruncated(KafkaPartition partition, PartitionProgress known, long offset, long fetchedEnd) {
+        LOG.warning("the brokers have lost the end of a partition: " + partition + " read again from=" + offset);
         lost.addUnknown(partition.toString(), "the brokers have lost the end of " + partition + " from offset " + offset
                 + " on, and the node reads the new records at these offsets");
         long unsettled = Math.max(offset, known.next());

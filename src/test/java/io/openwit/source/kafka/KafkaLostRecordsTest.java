@@ -17,8 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -28,10 +30,26 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /// Retention, compaction or the deletion of a topic removes records before they are stored.
 class KafkaLostRecordsTest extends KafkaSourceFixture {
+    /// Operators' alerts filter by the name of this logger.
+    private static final Logger START_LOG = Logger.getLogger(StartOffsetChooser.class.getName());
+    private static final List<String> LOGGED = new CopyOnWriteArrayList<>();
+
+    @BeforeAll
+    static void listen() {
+        START_LOG.setFilter(line -> LOGGED.add(line.getMessage()));
+    }
+
+    @AfterAll
+    static void stopListening() {
+        START_LOG.setFilter(null);
+    }
+
     @Test
     void recordsThatAreGoneBeforeTheyWereReadAreNamed() throws Exception {
         broker.create(topic, 1);
@@ -185,6 +203,8 @@ class KafkaLostRecordsTest extends KafkaSourceFixture {
         await().atMost(LIMIT).until(() -> server.rows() == 4 + 2 && committed(0) == 4);
         assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-records-lost");
         assertThat(server.telemetry.metrics().kafkaRecordsLost.labelValues(topic).get()).as("all were stored").isZero();
+        assertThat(LOGGED).contains("the brokers have lost the end of a partition: " + new KafkaPartition(topic, 0)
+                + " read again from=2");
     }
 
     /// A new topic with the same name starts at offset 0 again, so old offsets do not apply to it.
@@ -264,5 +284,7 @@ class KafkaLostRecordsTest extends KafkaSourceFixture {
         run();
 
         await().atMost(LIMIT).until(() -> storedRecords() == 4 + 20 && committed(0) == 20);
+        assertThat(LOGGED).contains("the topic was deleted and created again, and is read from its beginning: "
+                + new KafkaPartition(topic, 0));
     }
 }
