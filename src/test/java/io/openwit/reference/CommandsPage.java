@@ -5,6 +5,7 @@ import static io.openwit.reference.PageText.plain;
 
 import io.openwit.cli.Main;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,6 +15,9 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /// The commands and their options, from the picocli annotations below [Main].
 final class CommandsPage implements Page {
+    /// An option that so many commands have with the same meaning is described once.
+    private static final int MIN_COMMANDS_OF_SHARED_OPTION = 10;
+
     private final CommandSpec root = Main.commandLine().getCommandSpec();
 
     @Override
@@ -32,20 +36,33 @@ final class CommandsPage implements Page {
 
     @Override
     public String text() {
+        List<List<String>> all = shown().flatMap(CommandsPage::arguments).map(CommandsPage::row).toList();
+        List<List<String>> shared = all.stream().distinct()
+                .filter(row -> Collections.frequency(all, row) >= MIN_COMMANDS_OF_SHARED_OPTION).toList();
         PageText page = new PageText("Commands", "the annotations in the package cli")
                 .paragraph("Every command also takes `--help`, and `--verbose` for more log lines and stack traces.\n"
                         + "`./openwit --version` prints the version.\n"
                         + root.usageMessage().footer()[1])
-                .table(List.of("command", "what it does"), shown().map(CommandsPage::summary));
-        shown().forEach(command -> {
-            page.heading(2, name(command))
-                    .paragraph("```\n" + usage(command) + "\n```")
-                    .paragraph(plain(String.join("\n", description(command))));
-            if (arguments(command).findAny().isPresent()) {
-                page.table(List.of("argument", "meaning"), arguments(command).map(CommandsPage::row));
-            }
-        });
+                .table(List.of("command", "what it does"), shown().map(CommandsPage::summary))
+                .heading(2, "Shared options")
+                .table(List.of("option", "meaning"), shared.stream());
+        shown().forEach(command -> describe(command, shared, page));
         return page.toString();
+    }
+
+    private static void describe(CommandSpec command, List<List<String>> shared, PageText page) {
+        page.heading(2, name(command))
+                .paragraph("```\n" + usage(command) + "\n```")
+                .paragraph(plain(String.join("\n", description(command))));
+        List<List<String>> rows = arguments(command).map(CommandsPage::row).toList();
+        if (!shared.containsAll(rows)) {
+            page.table(List.of("argument", "meaning"), rows.stream().filter(row -> !shared.contains(row)));
+        }
+        String names = command.options().stream().filter(option -> shared.contains(row(option)))
+                .map(option -> code(option.longestName())).collect(Collectors.joining(", "));
+        if (!names.isEmpty()) {
+            page.paragraph("[Shared options](#shared-options): " + names + ".");
+        }
     }
 
     /// The arguments that lack a description, which a default alone is not.

@@ -48,8 +48,9 @@ final class OtlpProtocol extends HttpIngestProtocol {
                 .map(type -> "`" + type.getKey() + "`")
                 .sorted()
                 .collect(Collectors.joining(", "));
-        String parameters =
-                "`Content-Type`: " + types + ". `Content-Encoding`: " + ContentEncodings.NAMES + ".\n  " + HEADERS;
+        String parameters = "`Content-Type`: " + types + (signal == Signal.LOGS
+                ? ". `Content-Encoding`: " + ContentEncodings.NAMES + ".\n  " + HEADERS
+                : ". Other headers are those of `/v1/logs`.");
         return List.of(new HttpPathDescription("POST", path, purpose, CALLERS, parameters, ANSWERS));
     }
 
