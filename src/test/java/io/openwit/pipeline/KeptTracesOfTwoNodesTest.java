@@ -1,6 +1,7 @@
 package io.openwit.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
@@ -34,6 +35,9 @@ class KeptTracesOfTwoNodesTest {
     private static final List<String> SERVICES = List.of("web", "shop", "bank");
     private static final int TRACES = 20;
 
+    /// A node sends all traces once its peer has been silent for a minute. This leaves the peer time to report.
+    private static final Duration SHORT_RESTART = Duration.ofSeconds(45);
+
     @TempDir
     private Path directory;
 
@@ -46,6 +50,7 @@ class KeptTracesOfTwoNodesTest {
                 NodeProcess other = start("n2", backend)) {
             List<NodeProcess> nodes = List.of(one, other);
             int traces = 0;
+            long longestRestartNanos = 0;
             for (int kill = 0; kill < Effort.faults(2, 6); kill++) {
                 for (int left = 20; left > 0; left--, traces += TRACES) {
                     for (String service : SERVICES) {
@@ -54,21 +59,28 @@ class KeptTracesOfTwoNodesTest {
                     post(nodes.get(random.nextInt(2)), "logs", logs(traces));
                     Thread.sleep(50);
                 }
+                long began = System.nanoTime();
                 nodes.get(kill % 2).kill();
                 nodes.get(kill % 2).startAgain();
+                longestRestartNanos = Math.max(longestRestartNanos, System.nanoTime() - began);
             }
             assertThat(Ended.openwit(directory, "drain", "--url", one.url("admin", "").toString()).code()).isZero();
             other.awaitDone("output:vendor", LIMIT);
 
             List<Integer> kept = IntStream.range(0, traces).filter(n -> n % TRACES < 2).boxed().toList();
-            assertThat(
-                    backend.taken().stream().flatMap(request -> request.spans().stream()).map(Span::getName).distinct())
-                    .containsExactlyInAnyOrderElementsOf(
-                            kept.stream().flatMap(n -> SERVICES.stream().map(service -> service + n)).toList());
-            assertThat(backend.takenBodies().stream().distinct())
-                    .containsExactlyInAnyOrderElementsOf(kept.stream().map(n -> "log" + n).toList());
-            assertThat(one.errors() + other.errors()).doesNotContain("output-keeps-all", "kept traces cannot",
-                    "SEVERE");
+            List<String> keptSpans = kept.stream().flatMap(n -> SERVICES.stream().map(service -> service + n)).toList();
+            List<String> keptLogs = kept.stream().map(n -> "log" + n).toList();
+            List<String> sentSpans =
+                    backend.taken().stream().flatMap(request -> request.spans().stream()).map(Span::getName).toList();
+            assertThat(sentSpans).containsAll(keptSpans);
+            assertThat(backend.takenBodies()).containsAll(keptLogs);
+            assertThat(one.errors() + other.errors()).doesNotContain("kept traces cannot", "SEVERE");
+
+            assumeTrue(longestRestartNanos < SHORT_RESTART.toNanos(),
+                    "a restart took " + Duration.ofNanos(longestRestartNanos) + ", so the output may send all traces");
+            assertThat(one.errors() + other.errors()).doesNotContain("output-keeps-all");
+            assertThat(sentSpans).isSubsetOf(keptSpans);
+            assertThat(backend.takenBodies()).isSubsetOf(keptLogs);
         }
     }
 
