@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "drain",
         description = {
-            "Empties a node: it takes no new work, and delivers its backlog to storage and its outputs.",
+            "Makes a node refuse new work, and deliver its backlog to storage and its outputs.",
             "Returns when the node may be stopped.",
             "The node goes on draining if this command is interrupted, and also after a restart, until `undrain`.",
             "The archive and the dead letters stay on the node's volume.",

@@ -60,7 +60,9 @@ final class CommandsPage implements Page {
         }
         String names = command.options().stream().filter(option -> shared.contains(row(option)))
                 .map(option -> code(option.longestName())).collect(Collectors.joining(", "));
-        if (!names.isEmpty()) {
+        if (rows.containsAll(shared)) {
+            page.paragraph("All [shared options](#shared-options) apply.");
+        } else if (!names.isEmpty()) {
             page.paragraph("[Shared options](#shared-options): " + names + ".");
         }
     }
@@ -91,7 +93,8 @@ final class CommandsPage implements Page {
 
     private static List<String> summary(CommandSpec command) {
         String link = "[" + code(name(command)) + "](#" + name(command).replace(' ', '-') + ")";
-        return List.of(link, plain(description(command).getFirst()));
+        String firstClause = description(command).getFirst().replaceFirst("(\\. [A-Z]|: ).*", ".");
+        return List.of(link, plain(firstClause));
     }
 
     private static List<String> description(CommandSpec command) {

@@ -12,6 +12,8 @@ import io.openwit.source.SourceKeys;
 import io.openwit.source.http.HttpIngestProtocol;
 import io.openwit.source.http.HttpSettings;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -76,11 +78,14 @@ final class HttpPage implements Page {
     }
 
     private static void describe(PageText page, List<HttpPathDescription> paths) {
+        List<String> callers = paths.stream().map(HttpPathDescription::callers).toList();
+        String usual = Collections.max(callers, Comparator.comparingInt(text -> Collections.frequency(callers, text)));
+        page.paragraph("**Who may call a path,** unless it says otherwise: " + usual);
         for (HttpPathDescription path : paths) {
+            String who = path.callers().equals(usual) ? "" : item("Who", HttpPathDescription::callers, path, paths);
             page.heading(3, path.method() + " " + path.path())
                     .paragraph(path.purpose())
-                    .paragraph(item("Who", HttpPathDescription::callers, path, paths)
-                            + item("Parameters", HttpPathDescription::parameters, path, paths)
+                    .paragraph(who + item("Parameters", HttpPathDescription::parameters, path, paths)
                             + item("Answers", HttpPathDescription::answers, path, paths));
         }
     }

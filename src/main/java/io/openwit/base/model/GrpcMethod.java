@@ -6,22 +6,22 @@ public enum GrpcMethod {
     EXPORT_LOGS(
             "opentelemetry.proto.collector.logs.v1.LogsService", "Export",
             "ingestion.grpc.port",
-            Callers.CLIENT,
+            "A client whose token or certificate allows the signal; any client if authentication is off.",
             "Takes log records. Answers `OK` when they are in the WAL, with `partial_success` for rejected rows."),
     EXPORT_TRACES(
             "opentelemetry.proto.collector.trace.v1.TraceService", "Export",
             "ingestion.grpc.port",
-            Callers.CLIENT,
-            "Takes spans. Answers `OK` when they are in the WAL, with `partial_success` for rejected rows."),
+            "As for the export of logs.",
+            "The same for spans."),
     EXPORT_METRICS(
             "opentelemetry.proto.collector.metrics.v1.MetricsService", "Export",
             "ingestion.grpc.port",
-            Callers.CLIENT,
-            "Takes metric points. Answers `OK` when they are in the WAL, with `partial_success` for rejected rows."),
+            "As for the export of logs.",
+            "The same for metric points."),
     APPEND_ROWS(
             "openwit.bulk.v1.Bulk", "Append",
             "ingestion.grpc.port",
-            Callers.CLIENT,
+            "As for the export of logs.",
             "A stream of rows in Arrow from Arrow clients. Each request gets one response: `accepted`, `throttled` or"
                     + " `rejected`."),
     HEALTH_CHECK(
@@ -71,12 +71,6 @@ public enum GrpcMethod {
     private final String portKey;
     private final String callers;
     private final String purpose;
-
-    /// A text that several methods share. An enum's constants cannot use its own static fields.
-    private static final class Callers {
-        static final String CLIENT =
-                "A client whose token or certificate allows the signal; any client if authentication is off.";
-    }
 
     GrpcMethod(String service, String method, String portKey, String callers, String purpose) {
         this.service = service;
