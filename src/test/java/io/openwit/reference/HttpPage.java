@@ -57,7 +57,7 @@ final class HttpPage implements Page {
                                 An *operator* is a client with the token of `admin.token_file`.
                                 Without authentication, every client is an operator; if `admin.tls.client_ca_path` is set, it needs a certificate.
 
-                                A path below `/api` answers 401 without a valid token.
+                                A path below `/api` answers 401 without a valid token, and 403 to a write-only one.
                                 It answers 413 to a body over 1 MiB.
                                 Every path answers 503 if too many requests are in flight; `/metrics` and `/health` have a limit of their own.
                                 An error has the body `{"error": "…"}`. `HEAD` works wherever `GET` does.

@@ -24,7 +24,8 @@ public abstract class HttpIngestProtocol {
     static final String CALLERS =
             "A client whose token or certificate allows the signal; any client if authentication is off. A web page"
                     + " needs its origin in `ingestion.http.cors.allowed_origins`.";
-    static final String ERRORS = " Errors are those of `/api/v1/write`.";
+    static final String ERRORS = " Errors are those of `/v1/logs`, but a quota gets 503, and a throttled request first"
+            + " waits for up to `ingestion.http.throttle_wait_ms`.";
 
     /// How one request is read and answered.
     ///

@@ -32,9 +32,7 @@ final class RemoteWriteProtocol extends HttpIngestProtocol {
         String parameters = "`Content-Type`: `application/x-protobuf` for 1.0, and with `;proto=" + V2 + "` for 2.0."
                 + " The body is a snappy block, or in zstd. Other headers are those of `/v1/logs`.";
         String answers = "204 when the points are in the WAL. 400 if some are rejected; the others are stored. The"
-                + " headers `" + WRITTEN + "…-Written` count them. `GET` answers 200. Errors are those of `/v1/logs`,"
-                + " but a quota gets 503, and a throttled request first waits for up to"
-                + " `ingestion.http.throttle_wait_ms`.";
+                + " headers `" + WRITTEN + "…-Written` count them. `GET` answers 200." + ERRORS;
         String purpose = "Takes metric points as Prometheus remote write.";
         return PATHS.stream().map(path -> new HttpPathDescription("POST", path, purpose, CALLERS, parameters, answers))
                 .toList();
