@@ -98,9 +98,16 @@ final class CardAndIbanFinder {
         return sum % 10 == 0;
     }
 
-    /// Source: ISO 13616.
     static int iban(SearchedText text, int from) {
-        int country = COUNTRIES.indexOf(text.string(from, from + 2).toUpperCase(Locale.ROOT));
+        int end = endOfIban(text, from);
+        return end == NOT_FOUND ? NOT_FOUND : text.mark(from, end, SensitiveKind.IBAN);
+    }
+
+    /// Marks nothing. Source: ISO 13616.
+    static int endOfIban(SearchedText text, int from) {
+        boolean hasFirstGroup =
+                text.isLetter(from) && text.isLetter(from + 1) && text.isDigit(from + 2) && text.isDigit(from + 3);
+        int country = hasFirstGroup ? COUNTRIES.indexOf(text.string(from, from + 2).toUpperCase(Locale.ROOT)) : -1;
         if (country < 0) {
             return NOT_FOUND;
         }
@@ -125,7 +132,7 @@ final class CardAndIbanFinder {
         boolean hasRightCheckDigits = remainder == 1;
         boolean isHexId = isHex && hasDeadLetters;
         boolean isTooLong = text.isWord(at);
-        return hasRightCheckDigits && !isHexId && !isTooLong ? text.mark(from, at, SensitiveKind.IBAN) : NOT_FOUND;
+        return hasRightCheckDigits && !isHexId && !isTooLong ? at : NOT_FOUND;
     }
 
     /// A letter counts as a number from 10 to 35.

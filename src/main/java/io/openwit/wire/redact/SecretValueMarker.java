@@ -64,7 +64,12 @@ final class SecretValueMarker {
         boolean hasScheme = from > start;
         int endOfHead = end.find(from, Math.min(text.length(), start + SearchedText.HEAD_BYTES));
         boolean isSecret = (hasScheme ? FieldNameRedactionHint.PASSWORD : hint).fits(text, from, endOfHead);
-        return isSecret ? text.mark(from, end.find(from, text.length()), SensitiveKind.SECRET) : NOT_FOUND;
+        if (!isSecret) {
+            return NOT_FOUND;
+        }
+        // An unquoted secret ends at a blank, and the search would not find an IBAN by its later groups.
+        int to = Math.max(end.find(from, text.length()), CardAndIbanFinder.endOfIban(text, from));
+        return text.mark(from, to, SensitiveKind.SECRET);
     }
 
     /// The position of the quote if a string with a prefix begins at `from`; otherwise `from`.

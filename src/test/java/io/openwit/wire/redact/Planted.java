@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.math.BigInteger;
 import java.util.Base64;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /// A random value of a built-in kind, in the text that it needs around it.
@@ -12,8 +13,11 @@ public record Planted(SensitiveKind kind, String form, String value) {
     private static final String DIGITS = "0123456789";
     private static final String WORD = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" + DIGITS;
 
+    /// The names of secrets that are short enough to occur by chance.
+    private static final Pattern SECRET_NAME = Pattern.compile("(?i)pwd|sig|pass|hmac|token");
+
     public static Planted draw(Random random) {
-        String word = some(WORD, 24, random);
+        String word = word(random);
         return switch (random.nextInt(11)) {
             case 0 -> new Planted(SensitiveKind.EMAIL, "%s", word + one(random, "@a.de", ".ü+x@mail.b-c.example"));
             case 1 -> new Planted(SensitiveKind.CARD, "%s", grouped(card(random), one(random, "", " ", "-")));
@@ -42,6 +46,12 @@ public record Planted(SensitiveKind kind, String form, String value) {
 
     private static Planted secret(String form, String value) {
         return new Planted(SensitiveKind.SECRET, form, value);
+    }
+
+    /// A word with a secret's name, such as `apwdEU`, would make the next key's value a secret too.
+    private static String word(Random random) {
+        String word = some(WORD, 24, random);
+        return SECRET_NAME.matcher(word).find() ? word(random) : word;
     }
 
     private static String card(Random random) {

@@ -87,6 +87,11 @@ class RedactorTest {
             conversion=4111+1111+1111+1111                | conversion=<card>
             {"a":"pwd='abc","user":"ann"}                 | {"a":"pwd='<secret>","user":"ann"}
             {"name": "DB_PASSWORD", "value": "a"}         | {"name": "DB_PASSWORD", "value": "<secret>"}
+            pwd=4111 1111 1111 1111 n=1                   | pwd=<card> n=1
+            secret=DE68 6533 6102 3988 9613 64 n=1        | secret=<secret> n=1
+            pwd=DE68 6533 pwd=2400 pwd=E                  | pwd=<secret> 6533 pwd=<secret> pwd=<secret>
+            PasswordService user=ann                      | PasswordService user=<secret>
+            DB_PASSWORD_EU is=abc                         | DB_PASSWORD_EU is=<secret>
             [4111111111111111]                            | ["<card>"]
             """)
     void aValueIsFoundAsPeopleWriteIt(String sent, String masked) {
