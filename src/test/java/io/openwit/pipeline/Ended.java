@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.Main;
+import io.openwit.guards.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,8 +47,8 @@ public record Ended(int code, String out, String errors) {
     }
 
     static Ended of(Process process, Path errors) throws IOException, InterruptedException {
-        // A command that never ends would block the test forever.
-        CompletableFuture.delayedExecutor(5, TimeUnit.MINUTES).execute(process::destroyForcibly);
+        // A command that never ends would block the test forever. At night, a command may have to make the AOT cache.
+        CompletableFuture.delayedExecutor(Effort.of(5, 10), TimeUnit.MINUTES).execute(process::destroyForcibly);
         String out = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor(50, TimeUnit.SECONDS)).as("ended").isTrue();
         return new Ended(process.exitValue(), out, readErrors(errors));
