@@ -11,6 +11,7 @@ import io.openwit.base.postgres.SharedPostgres;
 import io.openwit.cli.demo.KafkaBrokerProcess;
 import io.openwit.guards.Effort;
 import io.openwit.source.kafka.KafkaBroker;
+import io.openwit.source.kafka.client.PartitionProgress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -239,7 +240,8 @@ class KafkaTest {
 
     private boolean hasCommittedTopicId(KafkaBroker broker) throws Exception {
         return broker.admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().values().stream()
-                .anyMatch(offset -> offset.offset() == 1 && !offset.metadata().isEmpty());
+                .anyMatch(
+                        offset -> offset.offset() == 1 && new PartitionProgress(1, offset.metadata()).topic() != null);
     }
 
     /// Two gateways of a cluster share the partitions. One is killed for good before it has committed anything, so the

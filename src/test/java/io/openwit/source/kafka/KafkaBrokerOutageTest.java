@@ -144,7 +144,7 @@ class KafkaBrokerOutageTest extends KafkaSourceFixture {
         List<byte[]> one = List.of(SourceFixture.request(Signal.LOGS, 1));
         broker.create(topic, 6);
         run();
-        await().atMost(LIMIT).until(() -> committed(5) == 0 && !told().metadata().isEmpty());
+        await().atMost(LIMIT).until(() -> committed(5) == 0 && hasCommittedTopicId());
         broker.kill();
         broker.restart();
         broker.send(topic, 5, one);

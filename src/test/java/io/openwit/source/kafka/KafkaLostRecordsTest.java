@@ -269,7 +269,7 @@ class KafkaLostRecordsTest extends KafkaSourceFixture {
         broker.create(topic, 1);
         broker.send(topic, 0, Collections.nCopies(4, SourceFixture.request(Signal.LOGS, 1)));
         Running first = run();
-        await().atMost(LIMIT).until(() -> committed(0) == 4 && !told().metadata().isEmpty());
+        await().atMost(LIMIT).until(() -> committed(0) == 4 && hasCommittedTopicId());
         OffsetAndMetadata old = told();
         first.stop();
         broker.admin().deleteTopics(List.of(topic)).all().get();

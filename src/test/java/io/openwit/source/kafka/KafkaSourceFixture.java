@@ -21,6 +21,7 @@ import io.openwit.source.kafka.client.KafkaClient;
 import io.openwit.source.kafka.client.KafkaClientOpener;
 import io.openwit.source.kafka.client.KafkaFailure;
 import io.openwit.source.kafka.client.Librdkafka;
+import io.openwit.source.kafka.client.PartitionProgress;
 import io.openwit.wire.columnar.OpenedRows;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -362,6 +363,11 @@ abstract class KafkaSourceFixture {
                 .partitionsToOffsetAndMetadata()
                 .get()
                 .get(new TopicPartition(topic, 0));
+    }
+
+    boolean hasCommittedTopicId() throws ExecutionException, InterruptedException {
+        OffsetAndMetadata offset = told();
+        return offset != null && new PartitionProgress(offset.offset(), offset.metadata()).topic() != null;
     }
 
     double lag(int partition) {
