@@ -32,9 +32,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// The bucket hangs, is away or is slow, and the node acknowledges nothing that has only one copy.
 @Tag(Effort.WIDE)
+@Isolated
 class CopyOutageTest {
     private static final String WAITING = "openwit_wal_copy_waiting_batches";
 

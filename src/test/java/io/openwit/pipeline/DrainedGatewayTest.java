@@ -14,9 +14,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// A gateway that belongs to no cluster is emptied and taken back.
 @Tag(Effort.WIDE)
+@Isolated
 class DrainedGatewayTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String GROUP = "drained-gateway";

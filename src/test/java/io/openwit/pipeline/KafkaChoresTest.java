@@ -28,11 +28,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// What an operator does with a topic: corrects its format, reads it again, and finds the record of a row.
 @Tag(Effort.WIDE)
+@Isolated
 class KafkaChoresTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final String ALL = ", attributes: [topic, partition, offset, key], headers: [user, card, note]";

@@ -26,11 +26,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Reads topics with one line in a record, with real nodes and a real broker.
 @Tag(Effort.WIDE)
+@Isolated
 class KafkaLinesTest {
     private static final Duration LIMIT = Duration.ofMinutes(10);
     private static final int PARTITIONS = 6;

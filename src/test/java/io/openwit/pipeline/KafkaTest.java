@@ -39,12 +39,14 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Reads topics into SQL across `kill -9`, with both Kafka clients. A restarted node, or another member of the group,
 /// may use the other client.
 @Tag(Effort.SLOW)
+@Isolated
 class KafkaTest {
     /// A plain `mvn verify` must also pass without librdkafka.
     private static final List<String> CLIENTS = List.of(Effort.isNarrow() ? "auto" : "librdkafka", "java");

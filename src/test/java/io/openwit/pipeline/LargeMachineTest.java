@@ -46,6 +46,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -53,6 +54,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Nodes with the default memory, started by the script on a machine with any number of processors, take a burst of a
 /// Collector's default batches through each source.
 @Tag(Effort.WIDE)
+@Isolated
 class LargeMachineTest {
     private static final int REQUESTS = 64;
     private static final int ROWS = 8192;

@@ -23,9 +23,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// The dashboard and the alert rules of `packaging/`, with the programs of Prometheus.
 @Tag(Effort.WIDE)
+@Isolated
 class MonitoringTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final Path RULES = Path.of("packaging/prometheus/alerts.yaml");

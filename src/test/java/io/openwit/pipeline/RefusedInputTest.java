@@ -19,10 +19,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /// A Kafka record has the wrong format, and some rows in a record and in a request are too old. The operator sees them,
 /// corrects the configuration, and sends them again.
 @Tag(Effort.WIDE)
+@Isolated
 class RefusedInputTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 

@@ -54,12 +54,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The OpenTelemetry Java SDK sends data with its own exporters and through Kafka. SQL returns every field as it was
 /// sent.
 @Tag(Effort.WIDE)
+@Isolated
 class SdkFieldsTest {
     private static final Instant EVENT = Instant.parse("2026-03-01T12:34:56.123456789Z");
 

@@ -66,6 +66,8 @@ public final class KafkaBroker extends KafkaBrokerProcess {
     ///
     /// The caller closes it. When the last user has done so, all topics are deleted, so that a later test does not
     /// subscribe to them by a pattern. Groups remain: each test names its own.
+    /// With a single fork, the subclasses of [KafkaSourceFixture] run beside other classes, so any other user must be
+    /// `@Isolated`.
     public static synchronized KafkaBroker shared() throws IOException, InterruptedException {
         if (shared == null) {
             shared = new KafkaBroker(Files.createTempDirectory("openwit-kafka"));
