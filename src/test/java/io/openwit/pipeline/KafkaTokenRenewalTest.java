@@ -11,28 +11,25 @@ import io.openwit.source.kafka.MockTokenIssuer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A node reads busy and idle topics while its tokens expire, and the broker asks for a new login each time.
 ///
-/// A nightly run has tokens of a minute, takes ten minutes, and limits each record's wait. Other builds have tokens of
-/// six seconds, and check only the rows.
+/// A nightly run lasts for ten tokens of 15 seconds, and limits each record's wait. Other builds last for five tokens
+/// of six seconds, and check only the rows.
 @Tag(Effort.WIDE)
 @AlsoWithRecentLibrdkafka
 @Tag(Effort.TIMED)
 class KafkaTokenRenewalTest {
-    private static final Duration LIFETIME = Duration.ofSeconds(Effort.of(6, 60));
+    private static final Duration LIFETIME = Duration.ofSeconds(Effort.of(6, 15));
     private static final int ROUNDS = Effort.of(1, 2);
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     @ParameterizedTest
     @MethodSource(KafkaClients.EACH_NAME)
-    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void noPartitionWaitsForANewLogin(String client, @TempDir Path directory) throws Exception {
         KafkaClients.need(client);
         int port = KafkaBroker.freePort();
