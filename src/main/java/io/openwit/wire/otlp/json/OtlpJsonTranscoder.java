@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 ///   `null` means unset.
 /// - An `intValue` or `asInt` that is no integer of 64 bits becomes a double, because JavaScript's exporter writes every
 ///   whole number that way. An `intValue` that would lose digits as a double becomes a string.
+/// - In any other integer field, a number that does not fit becomes the nearest one that does.
 /// - Text that is not valid UTF-8 is accepted; [JsonTokenizer] says how it is corrected.
 /// - A name that repeats in an object, or two members of the same oneof, make the request malformed, because protobuf
 ///   would keep only the last one.
@@ -73,6 +74,9 @@ public final class OtlpJsonTranscoder {
     private final @Nullable Field[] following = new @Nullable Field[OtlpMessageSchemas.places()];
 
     private final UnknownFields unknown = new UnknownFields();
+
+    /// The result of [#fits].
+    private long integer;
 
     /// Converts a request and appends it to `out`.
     ///
@@ -232,22 +236,15 @@ public final class OtlpJsonTranscoder {
 
     /// Reads an `intValue` or `asInt`, and writes it to another field of its oneof if it does not fit.
     private void integerOrOther(MessageType type, Field field, ByteSink out) throws MalformedRequestException {
-        int from = json.position();
-        int start = out.length();
-        try {
-            long value = json.integer(true, out);
+        if (fits(true, out)) {
             if (field.kind() == Kind.INT64) {
-                out.putVarintField(field.tag(), value);
+                out.putVarintField(field.tag(), integer);
             } else {
-                out.putFixed64Field(field.tag(), value);
+                out.putFixed64Field(field.tag(), integer);
             }
             return;
-        } catch (LargeRequestException e) {
-            throw e;
-        } catch (MalformedRequestException _) {
-            json.goTo(from);
-            out.truncate(start);
         }
+        int from = json.position();
         double number = json.number(out);
         String written = new String(json.bytes(), from, json.position() - from, UTF_8).strip().replace("\"", "");
         if (type == OtlpMessageSchemas.ANY_VALUE && DIGITS.matcher(written).matches()
@@ -297,19 +294,20 @@ public final class OtlpJsonTranscoder {
                 }
             }
             case BOOL -> out.put(json.bool() ? 1 : 0);
-            case ENUM -> out.putVarint(json.next() == '"' ? enumNumber(field, out) : int32(field, out));
-            case INT32 -> out.putVarint(int32(field, out));
+            case ENUM -> out.putVarint(json.next() == '"' ? enumNumber(field, out) : int32(out));
+            case INT32 -> out.putVarint(int32(out));
             case INT64 -> out.putVarint(json.integer(true, out));
-            case UINT32 -> out.putVarint(uint32(field, out));
-            case UINT64 -> out.putVarint(json.integer(false, out));
+            case UINT32 -> out.putVarint(uint32(out));
+            case UINT64 -> out.putVarint(uint64(field, out));
             case SINT32 -> {
-                int value = (int) int32(field, out);
+                int value = int32(out);
                 out.putVarint(Integer.toUnsignedLong(value << 1 ^ value >> 31));
             }
-            case FIXED32 -> out.putFixed32((int) uint32(field, out));
-            case FIXED64 -> out.putFixed64(json.integer(false, out));
+            case FIXED32 -> out.putFixed32((int) uint32(out));
+            case FIXED64 -> out.putFixed64(uint64(field, out));
             case SFIXED64 -> out.putFixed64(json.integer(true, out));
-            case DOUBLE -> out.putFixed64(Double.doubleToRawLongBits(json.number(out)));
+            // JavaScript writes NaN and the infinities as null. Only an element of an array comes here as null.
+            case DOUBLE -> out.putFixed64(Double.doubleToRawLongBits(json.takeNull() ? Double.NaN : json.number(out)));
         }
     }
 
@@ -374,23 +372,45 @@ public final class OtlpJsonTranscoder {
             throw json.malformed(field.name() + " has no value of that name");
         }
         json.goTo(from);
-        return int32(field, scratch);
+        return int32(scratch);
     }
 
-    private long int32(Field field, ByteSink scratch) throws MalformedRequestException {
-        long value = json.integer(true, scratch);
-        if (value != (int) value) {
-            throw json.malformed(field.name() + " does not fit in 32 bits");
-        }
-        return value;
+    private int int32(ByteSink scratch) throws MalformedRequestException {
+        return Math.clamp(nearest(scratch), Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
-    private long uint32(Field field, ByteSink scratch) throws MalformedRequestException {
-        long value = json.integer(false, scratch);
-        if (value >>> 32 != 0) {
-            throw json.malformed(field.name() + " does not fit in 32 bits");
+    private long uint32(ByteSink scratch) throws MalformedRequestException {
+        return Math.clamp(nearest(scratch), 0, 0xFFFF_FFFFL);
+    }
+
+    private long nearest(ByteSink scratch) throws MalformedRequestException {
+        return fits(true, scratch) ? integer : Math.round(json.number(scratch));
+    }
+
+    /// Reads a time or a count. A negative time becomes the largest one, which the decoder clears and reports.
+    private long uint64(Field field, ByteSink scratch) throws MalformedRequestException {
+        if (fits(false, scratch)) {
+            return integer;
         }
-        return value;
+        double number = json.number(scratch);
+        boolean isTime = field.name().endsWith("Nano") || field.name().endsWith("_nano");
+        return number >= Long.MAX_VALUE || isTime && !(number >= 0) ? -1 : Math.max(Math.round(number), 0);
+    }
+
+    /// Reads an integer of 64 bits into [#integer]. Returns false, and reads nothing, if another token comes.
+    private boolean fits(boolean signed, ByteSink scratch) throws LargeRequestException {
+        int from = json.position();
+        int start = scratch.length();
+        try {
+            integer = json.integer(signed, scratch);
+            return true;
+        } catch (LargeRequestException e) {
+            throw e;
+        } catch (MalformedRequestException _) {
+            json.goTo(from);
+            scratch.truncate(start);
+            return false;
+        }
     }
 
     /// Decodes the hex digits from `start` on, in place.

@@ -240,6 +240,34 @@ class OtlpJsonTranscoderTest {
                 .isEqualTo(transcode(Signal.METRICS, metrics.formatted("asDouble")));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            timeUnixNano           | "1799067364514002000000" | 18446744073709551615
+            time_unix_nano         | "-62135596800000000000"  | 18446744073709551615
+            observedTimeUnixNano   | -1                       | 18446744073709551615
+            timeUnixNano           | "NaN"                    | 18446744073709551615
+            timeUnixNano           | 1.25                     | 1
+            severityNumber         | 9.25                     | 9
+            severityNumber         | "2147483648"             | 2147483647
+            droppedAttributesCount | -1                       | 0
+            flags                  | 4294967296               | 4294967295
+            """)
+    void aNumberThatDoesNotFitItsFieldCostsOnlyThatValue(String field, String sent, String read) throws Exception {
+        String log = "{\"%s\": %s, \"eventName\": \"kept\"}";
+
+        assertThat(log(log.formatted(field, sent))).isEqualTo(log(log.formatted(field, read)));
+    }
+
+    @Test
+    void theCountsAndBoundsOfAHistogramCostOnlyThemselves() throws Exception {
+        String metrics = """
+                {"resourceMetrics": [{"scopeMetrics": [{"metrics": [{"histogram": {"dataPoints": [
+                  {"count": %s, "bucketCounts": [%s], "explicitBounds": [1, %s]}]}}]}]}]}""";
+
+        assertThat(transcode(Signal.METRICS, metrics.formatted("1e30", "-1, 1.75, 3", "null"))).isEqualTo(
+                transcode(Signal.METRICS, metrics.formatted("18446744073709551615", "0, 2, 3", "\"NaN\"")));
+    }
+
     @Test
     void unsignedNumbersReachTheirWholeRange() throws Exception {
         assertThat(log("{\"timeUnixNano\":\"18446744073709551615\"}").getTimeUnixNano()).isEqualTo(-1);
@@ -267,9 +295,6 @@ class OtlpJsonTranscoderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {
-        "{\"timeUnixNano\":1.5}",
-        "{\"timeUnixNano\":-1}",
-        "{\"timeUnixNano\":\"18446744073709551616\"}",
         "{\"timeUnixNano\":\"\"}",
         "{\"timeUnixNano\":\" 1\"}",
         "{\"timeUnixNano\":\"+1\"}",
@@ -281,10 +306,7 @@ class OtlpJsonTranscoderTest {
         "{\"timeUnixNano\":1e}",
         "{\"timeUnixNano\":-}",
         "{\"timeUnixNano\":1e999999}",
-        "{\"timeUnixNano\":1e-1}",
         "{\"timeUnixNano\":1e99999999999}",
-        "{\"flags\":4294967296}",
-        "{\"severityNumber\":2147483648}",
         "{\"severityNumber\":\"WARN\"}",
         "{\"severityNumber\":\"SPAN_KIND_SERVER\"}",
         "{\"severityNumber\":\"\"}",
