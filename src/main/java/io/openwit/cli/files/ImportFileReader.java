@@ -104,7 +104,7 @@ public final class ImportFileReader {
                 in.skip(BYTE_ORDER_MARK.length());
             }
             int indent = in.behind(BLANK, 0);
-            if ((indent == 0 || !text.isOpen()) && isJson(indent)) {
+            if ((indent == 0 || !text.isOpen()) && (isJson(indent) || isListOfTraces(indent))) {
                 text.finishRow();
                 in.skip(indent);
                 json();
@@ -133,6 +133,12 @@ public final class ImportFileReader {
         }
         int next = length < 0 ? LookaheadReader.END : in.peek(in.behind(BLANK, ahead + length));
         return next == LookaheadReader.END || "\n,]{[".indexOf(next) >= 0;
+    }
+
+    /// Zipkin answers a search with an array of traces, each of which is an array of spans.
+    private boolean isListOfTraces(int ahead) throws IOException {
+        return !text.isOpen() && in.peek(ahead) == '[' && in.peek(in.behind(JsonValueScanner.SPACE, ahead + 1)) == '['
+                && traceRefusal(-1).isPresent();
     }
 
     private void textLine() throws IOException, CommandException {
@@ -206,11 +212,7 @@ public final class ImportFileReader {
         if (signal.isPresent()) {
             return otlp.read(signal.get(), in);
         }
-        int looked =
-                length < 0 ? TraceDownloadDetector.START_BYTES : Math.min(length, TraceDownloadDetector.START_BYTES);
-        Optional<String> refusal = TraceDownloadDetector.mayBeDownload(start)
-                ? TraceDownloadDetector.refusal(in.peekText(looked))
-                : Optional.empty();
+        Optional<String> refusal = traceRefusal(length);
         if (isObject && length > 0 && refusal.isEmpty()) {
             addObject(in.take(length), line);
         } else if (JsonValueScanner.skip(in)) {
@@ -220,5 +222,13 @@ public final class ImportFileReader {
             return false;
         }
         return true;
+    }
+
+    /// Says why the next value is not imported, if it is a trace of another tool or an array that begins with one.
+    ///
+    /// @param length of the value; negative if it is unknown
+    private Optional<String> traceRefusal(int length) throws IOException {
+        int most = TraceDownloadDetector.START_BYTES;
+        return TraceDownloadDetector.refusal(in.peekText(length < 0 ? most : Math.min(length, most)));
     }
 }

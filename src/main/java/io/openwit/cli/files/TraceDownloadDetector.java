@@ -1,43 +1,70 @@
 package io.openwit.cli.files;
 
-import com.google.common.collect.ImmutableList;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.collect.ImmutableSet;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /// Recognises a trace that was downloaded from another tool. As a log line, it would become a row without a body.
+///
+/// An object with any member that the format lacks at its top level, such as `message` or `level`, stays a log.
 enum TraceDownloadDetector {
-    GRAFANA("Grafana or Tempo", "batches\"\\s*:\\s*\\[|trace\"\\s*:\\s*\\{", "(instrumentationLibrary|scope)Spans",
-            "spanId"),
-    JAEGER("Jaeger", "data\"\\s*:\\s*\\[|(traceID|spans|processes)\"", "spanID", "operationName", "spans"),
-    ZIPKIN("Zipkin", "(traceId|parentId|id)\"", "traceId", "localEndpoint", "timestamp");
+    GRAFANA("Grafana, Tempo or Jaeger", "batches trace metrics status result", "spanId",
+            "scopeSpans instrumentationLibrarySpans"),
+    JAEGER("Jaeger", "data total limit offset errors traceID spans processes warnings spanID parentSpanID flags"
+            + " operationName references startTime startTimeMillis duration tags logs processID process",
+            "spanID operationName", "spans references"),
+    ZIPKIN("Zipkin", "traceId id parentId name kind timestamp duration localEndpoint remoteEndpoint annotations"
+            + " binaryAnnotations tags debug shared", "traceId id", "localEndpoint kind annotations");
 
     /// The members of a resource may come before the first span.
     static final int START_BYTES = 64 << 10;
 
+    private static final JsonFactory JSON = new JsonFactory();
+
     private final String tool;
-    private final Pattern start;
-    private final ImmutableList<Pattern> members;
+    private final ImmutableSet<String> topLevel;
+    private final ImmutableSet<String> allOf;
+    private final ImmutableSet<String> oneOf;
 
-    /// @param firstMember follows the quote that begins the name of the object's first member
-    /// @param members names that all occur in a download, at any depth
-    TraceDownloadDetector(String tool, String firstMember, String... members) {
+    /// Each parameter but the first lists names of members. Those of `allOf` and `oneOf` may be at any depth.
+    TraceDownloadDetector(String tool, String topLevel, String allOf, String oneOf) {
         this.tool = tool;
-        start = Pattern.compile("\\{\\s*\"(?:" + firstMember + ")");
-        this.members = Stream.of(members).map(name -> Pattern.compile("\"" + name + "\"\\s*:"))
-                .collect(ImmutableList.toImmutableList());
+        this.topLevel = ImmutableSet.copyOf(topLevel.split(" "));
+        this.allOf = ImmutableSet.copyOf(allOf.split(" "));
+        this.oneOf = ImmutableSet.copyOf(oneOf.split(" "));
     }
 
-    /// Whether [#refusal] needs to look at the object that begins with this text.
-    static boolean mayBeDownload(String text) {
-        return Stream.of(values()).anyMatch(format -> format.start.matcher(text).lookingAt());
-    }
-
-    /// @param text up to [#START_BYTES] of an object
+    /// @param text up to [#START_BYTES], beginning with an object or with arrays around it
     static Optional<String> refusal(String text) {
-        return Stream.of(values())
-                .filter(format -> format.start.matcher(text).lookingAt()
-                        && format.members.stream().allMatch(member -> member.matcher(text).find()))
+        Set<TraceDownloadDetector> possible = EnumSet.allOf(TraceDownloadDetector.class);
+        Set<String> names = new HashSet<>();
+        int depth = 1;
+        try (JsonParser json = JSON.createParser(text)) {
+            while (json.nextToken() == JsonToken.START_ARRAY) {
+                depth++;
+            }
+            while (!possible.isEmpty() && json.nextToken() != null
+                    && json.getParsingContext().getNestingDepth() >= depth) {
+                if (json.hasToken(JsonToken.FIELD_NAME)) {
+                    String name = json.currentName();
+                    names.add(name);
+                    if (json.getParsingContext().getNestingDepth() == depth) {
+                        possible.removeIf(format -> !format.topLevel.contains(name));
+                    }
+                }
+            }
+        } catch (IOException _) {
+            // The text of a long object is cut off, so the names up to that place decide.
+        }
+        return possible.stream()
+                .filter(format -> names.containsAll(format.allOf) && !Collections.disjoint(names, format.oneOf))
                 .findFirst()
                 .map(format -> "this is a trace in the JSON of " + format.tool
                         + ", and traces are imported only as OTLP");

@@ -77,6 +77,11 @@ final class ImportFileReaderTest {
             Jaeger  | {"data": [{"traceID": "5b", "spans": [{"spanID": "a1", "operationName": "heat"}]}], "total": 0}
             Jaeger  | {"traceID": "5b", "spans": [{"spanID": "a1", "operationName": "heat"}]}
             Zipkin  | [{"traceId": "5b", "id": "a1", "timestamp": 1, "localEndpoint": {"serviceName": "oven"}}]
+            Zipkin  | [{"timestamp": 1, "kind": "SERVER", "traceId": "5b", "id": "a1"}]
+            Zipkin  | [[{"traceId": "5b", "id": "a1", "localEndpoint": {}}, {"traceId": "5b", "id": "a2"}]]
+            Jaeger  | {"result": {"resourceSpans": [{"scopeSpans": [{"spans": [{"spanId": "a1"}]}]}]}}
+            Jaeger  | {"traceID": "5b", "spanID": "a1", "operationName": "heat", "references": []}
+            Tempo   | {"metrics": {}, "trace": {"resourceSpans": [{"scopeSpans": [{"spans": [{"spanId": "oQ=="}]}]}]}}
             """)
     void aTraceFromAnotherToolIsNamedAndGivesNoRow(String tool, String download) throws Exception {
         ImportTarget read = read(download.replace("[", "[\n  "));
@@ -90,6 +95,9 @@ final class ImportFileReaderTest {
         "{\"batches\": [{\"resource\": \"oven\", \"spanId\": \"a1\"}], \"message\": \"kept\"}",
         "{\"data\": [{\"traceID\": \"5b\", \"spanID\": \"a1\"}], \"message\": \"kept\"}",
         "{\"traceID\": \"5b\", \"spanID\": \"a1\", \"operationName\": \"heat\", \"message\": \"kept\"}",
+        "{\"traceID\": \"5b\", \"spanID\": \"a1\", \"operationName\": \"heat\", \"spans\": 3, \"msg\": \"kept\"}",
+        "{\"traceId\": \"5b\", \"timestamp\": 1, \"message\": \"kept\", \"localEndpoint\": \"10.0.0.1:443\"}",
+        "{\"id\": 7, \"span\": {\"traceId\": \"5b\", \"timestamp\": 1, \"localEndpoint\": {}}, \"message\": \"kept\"}",
         "{\"message\": \"kept\", \"data\": [{\"spans\": [{\"spanID\": \"a1\", \"operationName\": \"heat\"}]}]}"
     })
     void aLogWithTheKeysOfADownloadStaysALog(String line) throws Exception {
