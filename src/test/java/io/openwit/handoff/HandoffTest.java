@@ -953,6 +953,20 @@ class HandoffTest {
     }
 
     @Test
+    void aThirdPartyServerThatNeverAnswersGetsABatchAgainOnlyAfterLongPauses() throws Exception {
+        List<Long> arrivals = new CopyOnWriteArrayList<>();
+        storage.react((_, _) -> arrivals.add(System.nanoTime()));
+        append(TestBatches.logs(ACME, "a"));
+
+        start(withTimeout(Acknowledge.PER_BATCH, Duration.ofMillis(300)));
+
+        await().atMost(120, SECONDS).until(() -> arrivals.size() >= 4);
+        assertThat(Duration.ofNanos(arrivals.get(3) - arrivals.get(0))).isGreaterThan(Duration.ofMillis(2_500));
+        assertThat(telemetry.alarms().standing().values()).singleElement().asString()
+                .contains("has not responded", "acknowledge: per_stream");
+    }
+
+    @Test
     void aStaleSenderIsToldSoAndKeepsTrying() throws Exception {
         storage.react((id, answers) -> {
             throw Status.ABORTED.withDescription("epoch 9 has been here").asRuntimeException();

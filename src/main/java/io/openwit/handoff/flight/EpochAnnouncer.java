@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
@@ -89,6 +90,18 @@ public final class EpochAnnouncer implements Runnable {
         } catch (NumberFormatException e) {
             LOG.fine("a Flight server answers with an epoch that is not a number: " + e.getMessage());
             return OptionalLong.of(0);
+        }
+    }
+
+    /// Whether the endpoint says that it does not know the action, which OpenWit's storage does know.
+    static CompletableFuture<Boolean> askIfThirdParty(FlightConnection connection, NodeId sender) {
+        try {
+            return connection.ask(SenderEpochAnnouncement.METHOD, connection.headers(),
+                    new SenderEpochAnnouncement(sender, 0), ANSWER_TIMEOUT)
+                    .thenApply(answer -> !answer.status().isOk() && !isTransient(answer.status()));
+        } catch (IOException _) {
+            // The next stream reports that the token cannot be read.
+            return CompletableFuture.completedFuture(false);
         }
     }
 

@@ -32,7 +32,7 @@ import java.util.random.RandomGenerator;
 /// | OK, and `acknowledge: per_stream` | are answered |
 /// | UNAVAILABLE, DEADLINE_EXCEEDED, refused credentials | are sent again after a pause; alarm `storage-unreachable` |
 /// | silence, or an answer to an unknown batch | the same |
-/// | OK or an unknown answer, before any valid answer | the same, with pauses that grow to minutes |
+/// | OK, an unknown answer or a third party's silence, before any valid answer | the same, with pauses of minutes |
 /// | ABORTED | the same with alarm `stale-sender`: the endpoint knows a later start of this node |
 /// | any other status | are sent again, each alone |
 ///

@@ -6,6 +6,7 @@ import io.openwit.handoff.flight.FlightDelivery.Postponed;
 import io.openwit.handoff.flight.FlightDelivery.Ready;
 import io.openwit.handoff.flight.FlightDelivery.State;
 import io.openwit.handoff.flight.FlightDelivery.Waiting;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -31,6 +32,9 @@ final class FlightSendQueue {
     /// After so many streams in a row have broken at the same batch, that batch may be the reason.
     private static final int BREAKS_AT_ONE_BATCH = 3;
 
+    /// A server that never answers with the id of a batch may store that batch at each try.
+    private static final Backoff OTHER_PROTOCOL = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
+
     final Signal signal;
     final boolean isAlone;
     private final RandomGenerator random;
@@ -46,6 +50,7 @@ final class FlightSendQueue {
 
     private final List<TimedFlightPutStream> streams = new ArrayList<>();
     private int failures;
+    private int unansweredStreams;
     private long retryAtNanos;
     private String trouble = "";
 
@@ -198,12 +203,14 @@ final class FlightSendQueue {
     ///
     /// @param why empty where the endpoint itself is well
     void failed(long now, String why) {
-        failed(now, why, Backoff.USUAL);
+        trouble = why;
+        retryAtNanos = now + Backoff.USUAL.randomPauseNanos(failures++, random);
     }
 
-    void failed(long now, String why, Backoff pauses) {
-        trouble = why;
-        retryAtNanos = now + pauses.randomPauseNanos(failures++, random);
+    /// Begins a pause of [#OTHER_PROTOCOL]. Other failures do not lengthen it.
+    void wasNotAnswered(long now, String why) {
+        failed(now, why);
+        retryAtNanos = now + OTHER_PROTOCOL.randomPauseNanos(unansweredStreams++, random);
     }
 
     void recovered() {

@@ -2,14 +2,12 @@ package io.openwit.handoff.flight;
 
 import io.grpc.Status;
 import io.openwit.base.model.NodeId;
-import io.openwit.base.stepper.Backoff;
 import io.openwit.base.telemetry.Alarm;
 import io.openwit.base.telemetry.Telemetry;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.HandoffConfig.Acknowledge;
 import io.openwit.handoff.HandoffDeliveryContext;
 import io.openwit.handoff.HandoffRecipient;
-import java.time.Duration;
 import java.util.List;
 
 /// Decides what happens to the batches that had no answer when their stream ended, and whether their send queue pauses.
@@ -20,9 +18,6 @@ final class FlightStreamFailurePolicy {
 
     /// More batches than this are not sent alone only because streams break.
     private static final int MAX_PROBED = 64;
-
-    /// A server with another protocol may store a batch at each try.
-    private static final Backoff OTHER_PROTOCOL = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
 
     private final Acknowledge acknowledge;
     private final String endpoint;
@@ -145,7 +140,7 @@ final class FlightStreamFailurePolicy {
     /// The endpoint has taken a stream without an error, but has never answered with the id of a batch.
     void speaksOtherProtocol(FlightSendQueue sendQueue, List<FlightDelivery> unanswered, String why, long now) {
         unanswered.forEach(sendQueue::await);
-        sendQueue.failed(now, why, OTHER_PROTOCOL);
+        sendQueue.wasNotAnswered(now, why);
         report(why);
     }
 

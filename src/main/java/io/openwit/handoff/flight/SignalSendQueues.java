@@ -25,6 +25,7 @@ import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// The send queues to one endpoint. Opens their streams, sends batches, polls the answers, and breaks off streams that
@@ -55,6 +56,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     private final RejectedBatchPolicy rejections;
     private final HandoffDeliveryContext<FlightDelivery> context;
     private final Telemetry telemetry;
+    private final NodeId sender;
 
     private final ConcurrentLinkedQueue<FlightPutStream.Event<FlightDelivery>> events = new ConcurrentLinkedQueue<>();
     private final Map<Signal, FlightSendQueue> usual = new EnumMap<>(Signal.class);
@@ -62,6 +64,9 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
 
     /// Whether the endpoint has answered a batch since the start.
     private boolean hasAnswered;
+
+    /// Asked only when the endpoint is silent and has never answered a batch.
+    private CompletableFuture<Boolean> isThirdParty = CompletableFuture.completedFuture(false);
 
     /// The send queues for batches that are sent alone come first.
     private final List<FlightSendQueue> sendQueues = new ArrayList<>();
@@ -92,6 +97,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         this.connection = connection;
         this.context = context;
         this.rejections = rejections;
+        this.sender = sender;
         config = connection.config;
         keys = context.recipient.flightKeys();
         telemetry = context.telemetry;
@@ -281,11 +287,23 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
                 stream.cancel("the stream was ended and its end was not answered");
                 stream.sendQueue.closed(stream);
             } else {
-                breakOff(stream, now, "it has not responded for " + limit.toMillis() + " ms"
-                        + (stream.sent() > 0 ? noAnswers() : ""));
+                onSilence(stream, now, "it has not responded for " + limit.toMillis() + " ms");
             }
         }
         return false;
+    }
+
+    /// OpenWit's storage is silent while it is full, and must get its batches as soon as it has room.
+    private void onSilence(TimedFlightPutStream stream, long now, String why) {
+        if (stream.sent() == 0 || hasAnswered) {
+            breakOff(stream, now, why);
+        } else if (isThirdParty.getNow(false)) {
+            stream.cancel(why);
+            onOtherProtocol(stream, now, why);
+        } else {
+            breakOff(stream, now, why + noAnswers());
+            isThirdParty = EpochAnnouncer.askIfThirdParty(connection, sender);
+        }
     }
 
     private String noAnswers() {
