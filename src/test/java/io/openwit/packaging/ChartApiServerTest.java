@@ -130,7 +130,8 @@ class ChartApiServerTest {
                 "the commit " + commit + " is missing: use a clone with the whole history");
         String earlier = directory + "/earlier.tgz";
         Command.of("git", "archive", "--prefix=openwit/", "--output", earlier, commit + ":" + CHART).run();
-        helm("install", earlier, values);
+        // The released charts reject a value that they do not know.
+        helm("install", earlier, values.replace("serviceAccountName=default,", ""));
 
         assertThat(helm("upgrade", CHART, values)).contains("STATUS: deployed", "REVISION: 2");
         assertThatThrownBy(() -> helm("upgrade", CHART, values + ",storageClass=other"), "an immutable field")
