@@ -29,15 +29,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// A cluster of processes reads Kafka while an operator does ordinary work on it, in an order that the seed draws.
 ///
-/// A nightly run plays every [Step] for both shapes and both clients, with the real limits. Other builds play three
-/// steps with generous limits, and give each shape one client. These system properties change that:
+/// A nightly run plays every [Step] with the real limits, and other builds play three steps with generous limits. The
+/// seed gives one shape librdkafka, and the other the Java client. These system properties change that:
 ///
 /// | property | meaning |
 /// |---|---|
-/// | `week.minutes` | plays all steps, and goes on with further rounds until each cluster has run this long |
+/// | `week.minutes` | plays all steps with both clients, in rounds, until each cluster has run this long |
 /// | `week.steps` | the steps of a round, such as `restart,dead_reader` |
 /// | `week.shape` | `standalone` or `split` |
-/// | `week.client` | `librdkafka` or `java` |
+/// | `week.client` | `librdkafka`, `java`, or both with a comma between them |
 /// | `week.from` | the script `openwit` of an earlier release, built already; the week begins with an upgrade from it |
 @Tag(Effort.WIDE)
 @AlsoWithRecentLibrdkafka
@@ -60,10 +60,10 @@ class KafkaWeekTest {
     static Stream<Arguments> clusters() {
         return chosen("week.shape", Shape.class, List.of(Shape.values())).stream().flatMap(shape -> {
             Client drawn = Client.values()[Math.floorMod(Effort.SEED + shape.ordinal(), 2)];
-            List<Client> usual = IS_LONG ? List.of(Client.values()) : List.of(drawn);
+            List<Client> usual = MINUTES > 0 ? List.of(Client.values()) : List.of(drawn);
             if (RecentLibrdkafka.version().isPresent()) {
                 // Even a short week would take a third of that stage's time.
-                usual = IS_LONG ? List.of(Client.LIBRDKAFKA) : List.of();
+                usual = MINUTES > 0 ? List.of(Client.LIBRDKAFKA) : List.of();
             }
             return chosen("week.client", Client.class, usual).stream()
                     .map(client -> Arguments.of(shape, client));
