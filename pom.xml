@@ -69,7 +69,7 @@
     <openwit.nightly>false</openwit.nightly>
     <!-- The tests run too briefly to profit from C2, which would take a third of their CPU time. Huge pages save page faults. -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.jit>
-    <!-- The most test classes at a time; .mvn/test-forks gives a small machine fewer. Profiles that check real times run fewer. -->
+    <!-- The most test classes at a time; .mvn/test-forks gives a small machine fewer. -->
     <tests.forks.max>4</tests.forks.max>
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- A quiet build writes the output of the tests to files, and prints only what io.openwit.guards.BuildConsole does. -->
@@ -902,7 +902,6 @@
       <properties>
         <layout.phase>pre-integration-test</layout.phase>
         <errorprone.test.checks>${errorprone.checks}</errorprone.test.checks>
-        <tests.forks.max>3</tests.forks.max>
         <errorprone.checks>-XepDisableWarningsInGeneratedCode</errorprone.checks>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.chosen}</tests.skip.wide>
@@ -920,7 +919,6 @@
       <properties>
         <layout.phase>pre-integration-test</layout.phase>
         <errorprone.test.checks>${errorprone.checks}</errorprone.test.checks>
-        <tests.forks.max>3</tests.forks.max>
         <openwit.nightly>true</openwit.nightly>
         <tests.skip.wide>${tests.chosen}</tests.skip.wide>
         <tests.stage>nightly</tests.stage>
