@@ -1,6 +1,5 @@
 package io.openwit.simulation;
 
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -216,7 +215,7 @@ final class SimulatedStorage {
 
     private final class Channel extends SimulatedChannel {
         @Override
-        public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+        protected <Q, A> ClientCall<Q, A> newPut(MethodDescriptor<Q, A> method) {
             SimulatedStream<Q, A> stream = new SimulatedStream<>(method, SimulatedStorage.this, random);
             streams.add(stream);
             return stream;

@@ -1,6 +1,5 @@
 package io.openwit.simulation.cluster;
 
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.openwit.base.deadletter.BatchDeadLetterStore;
@@ -204,10 +203,9 @@ final class RunningIngest {
     }
 
     private final class ChannelToStorage extends SimulatedChannel {
-        /// A handoff makes no other call than `DoPut`.
         @Override
         @SuppressWarnings("unchecked")
-        public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+        protected <Q, A> ClientCall<Q, A> newPut(MethodDescriptor<Q, A> method) {
             return (ClientCall<Q, A>) new FlightCall(
                     process,
                     around.storage(),
