@@ -378,7 +378,9 @@ public class EachSourceTest {
         cases.add(json(24, "\"time_unix_nano\":\"" + TIME + "\",\"severityNumber\":\"SEVERITY_NUMBER_INFO\"",
                 "observed_time"));
         cases.add(json(25, "\"timeUnixNano\":" + TIME, "observed_time"));
-        cases.add(json(25, time + ",\"flags\":1.5", REFUSED));
+        cases.add(json(25, time + ",\"flags\":1.5", "observed_time"));
+        cases.add(json(25, "\"timeUnixNano\":" + TIME + "000,\"observedTimeUnixNano\":" + TIME, "time_out_of_range"));
+        cases.add(json(25, time + ",\"flags\":\"one\"", REFUSED));
         cases.add(json(26, time + ",\"body\":{\"doubleValue\":1e999999}", REFUSED));
         cases.add(json(27, time + ",\"observedTimeUnixNano\":" + TIME + ",\"body\":{\"stringValue\":\"\\ud800\"}",
                 "utf8"));
