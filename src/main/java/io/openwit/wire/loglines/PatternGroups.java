@@ -147,16 +147,20 @@ final class PatternGroups {
             json.put(':');
             text.clear();
             Verdict verdict = marked == null ? KEPT : marked.verdict(null, group.name);
-            if (earlierLines > 0 && isMessage(name)) {
-                others.write(0, earlierLines, marked, verdict, text);
+            boolean getsEarlierLines = earlierLines > 0 && isMessage(name);
+            boolean getsLaterLines = laterLines < matched.length - 1 && isMessage(name);
+            // A pattern with `^` or `$` may match a piece alone, but not when the pieces are joined.
+            boolean isWhole = !getsEarlierLines && !getsLaterLines;
+            if (getsEarlierLines) {
+                others.write(0, earlierLines, false, marked, verdict, text);
             }
             if (isSecret(group.name)) {
-                others.copy(group.from, group.end, true, marked, verdict, text);
+                others.copy(group.from, group.end, isWhole, marked, verdict, text);
             } else {
-                others.write(group.from, group.end, marked, verdict, text);
+                others.write(group.from, group.end, isWhole, marked, verdict, text);
             }
-            if (laterLines < matched.length - 1 && isMessage(name)) {
-                others.write(laterLines, matched.length, marked, verdict, text);
+            if (getsLaterLines) {
+                others.write(laterLines, matched.length, false, marked, verdict, text);
             }
             LogfmtPairs.putString(text.array(), Slice.of(0, text.length()), false, json);
         }
@@ -178,7 +182,7 @@ final class PatternGroups {
 
     ByteSink textWithoutSecrets() throws MalformedRequestException {
         text.clear();
-        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), marked, KEPT, text);
+        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), true, marked, KEPT, text);
         return text;
     }
 

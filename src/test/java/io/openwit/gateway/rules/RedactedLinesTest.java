@@ -92,6 +92,17 @@ class RedactedLinesTest extends ShapingFixture {
     }
 
     @Test
+    void anAnchoredPatternDoesNotUncoverAMessageThatAStackTraceJoins() throws Exception {
+        use(Signal.LOGS, """
+                redact.patterns: {p: '\\d+ paid', q: '\\d+$'}
+                parse: [{pattern: '(?P<msg>\\w+ \\d+) (?P<state>\\w+)'}]
+                """);
+
+        assertThat(stored(withoutService("card 1234567 paid\n\tat checkout"))).extracting("body")
+                .containsExactly("card <p>\n\tat checkout");
+    }
+
+    @Test
     void theBuiltInKindsAreHiddenInNumbersAndKeys() throws Exception {
         use(Signal.LOGS, "redact.find: [card, email]\nparse: [{}]");
 
