@@ -283,7 +283,8 @@ class IncreasesTest {
             groups.add(new ObservedHistograms("drawn" + (1_000 + i), MIDNIGHT, random));
         }
         put(storage, "drawn", groups.stream().flatMap(group -> group.metrics.stream()).toArray(Metric[]::new));
-        List<Double> shares = List.of(0.0, 0.03, 0.25, 0.5, 0.99, 1.0);
+        // These shares are exact as doubles, so no rounding decides a rank on the border of two buckets.
+        List<Double> shares = List.of(0.0, 1 / 32.0, 0.25, 0.5, 63 / 64.0, 1.0);
 
         JsonNode rows = new ObjectMapper().readTree(storage.json("""
                 select histogram_quantile(share, bucket_increases, explicit_bounds) as value

@@ -2,10 +2,13 @@ package io.openwit.wire.condition;
 
 import static io.openwit.wire.condition.DrawnCondition.quoted;
 
+import com.google.re2j.Matcher;
+import io.openwit.wire.redact.CountedChars;
 import io.openwit.wire.redact.CustomRedactionPattern;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /// Random expressions that give a text.
 final class DrawnExpression {
@@ -63,7 +66,21 @@ final class DrawnExpression {
         boolean hasGroup = CustomRedactionPattern.of(pattern).pattern().groupCount() > 0;
         return "regexp_replace(" + text + ", " + quoted(pattern) + ", "
                 + quoted(one(REPLACEMENTS.subList(0, REPLACEMENTS.size() - (hasGroup ? 0 : 1))))
-                + one(List.of("", ", 'g'", ", 'g'", ", 'gi'", ", 'sg'")) + ")";
+                + one(isCostly(pattern) ? List.of("") : List.of("", ", 'g'", ", 'g'", ", 'gi'", ", 'sg'")) + ")";
+    }
+
+    /// Whether a search for all matches reaches the limit at which an expression differs from a query on purpose.
+    private static boolean isCostly(String pattern) {
+        return Stream.of("", "(?i)").anyMatch(flags -> Stream.of("long ", "a 🚀 ").anyMatch(piece -> {
+            CountedChars text = new CountedChars(piece.repeat(200));
+            Matcher matcher = CustomRedactionPattern.of(flags + pattern).pattern().matcher(text);
+            while (matcher.find()) {
+                if (text.hasBeenReadTooOften()) {
+                    return true;
+                }
+            }
+            return false;
+        }));
     }
 
     private String one(List<String> choices) {
