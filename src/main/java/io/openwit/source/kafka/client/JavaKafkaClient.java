@@ -3,6 +3,8 @@ package io.openwit.source.kafka.client;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.base.model.FailureText;
+import io.openwit.source.kafka.client.KafkaClient.Range;
+import io.openwit.source.kafka.client.KafkaRecord.Header;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,7 +24,6 @@ import java.util.Properties;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -70,11 +71,7 @@ final class JavaKafkaClient implements KafkaClient {
     private final KafkaAdminQueries queries;
     private KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
 
-    /// The ids of the topics that [#consumer] may know. The admin client's thread adds them.
-    private final Map<String, String> topicIds = new ConcurrentHashMap<>();
-
-    /// Set by the admin client's thread when a topic has another id.
-    private volatile boolean hasRecreatedTopic;
+    private SeenTopicIds topicIds = new SeenTopicIds();
 
     /// Whether the next poll calls [#replaceConsumer].
     private boolean isOutdated;
@@ -146,16 +143,7 @@ final class JavaKafkaClient implements KafkaClient {
 
     @Override
     public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
-        // Acts only in the next call, so that the source has committed the new topic's start by then.
-        isOutdated |= hasRecreatedTopic;
-        return queries.describeTopics(topics, own).thenApply(metadata -> {
-            metadata.topicIds().forEach((topic, id) -> {
-                if (!id.equals(topicIds.computeIfAbsent(topic, _ -> id))) {
-                    hasRecreatedTopic = true;
-                }
-            });
-            return metadata;
-        });
+        return topicIds.watch(queries.describeTopics(topics, own));
     }
 
     /// Source: Kafka's documentation, "Consumer Fetch Metrics". The metric covers the last 30 to 60 seconds.
@@ -187,7 +175,7 @@ final class JavaKafkaClient implements KafkaClient {
             throw fatalError;
         }
         receiver = to;
-        if (isOutdated) {
+        if (isOutdated || topicIds.isConsumerOutdated()) {
             replaceConsumer();
         }
         try {
@@ -278,8 +266,7 @@ final class JavaKafkaClient implements KafkaClient {
             consumer = next;
             polled.clear();
             outOfRange = null;
-            topicIds.clear();
-            hasRecreatedTopic = false;
+            topicIds = new SeenTopicIds();
             isOutdated = false;
             isMember = false;
         }

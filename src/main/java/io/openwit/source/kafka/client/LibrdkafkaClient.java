@@ -51,11 +51,15 @@ final class LibrdkafkaClient implements KafkaClient {
     private final Map<String, String> properties;
     private final Pattern topics;
     private final KafkaAdminQueries queries;
-    private final LibrdkafkaInstance instance;
-    private final MemorySegment client;
-    private final LibrdkafkaRecord message;
+    private final Optional<KafkaLogin> login;
     private final LibrdkafkaFetchScheduler fetcher;
-    private final LibrdkafkaCommitQueue asyncCommits;
+
+    // These belong to one instance of the library's consumer; see [#replaceInstance].
+    private LibrdkafkaInstance instance;
+    private MemorySegment client;
+    private LibrdkafkaRecord message;
+    private LibrdkafkaCommitQueue asyncCommits;
+    private SeenTopicIds topicIds;
 
     /// The assigned partitions that the library reads, paused or not.
     private final Set<KafkaPartition> assigned = new HashSet<>();
@@ -98,19 +102,35 @@ final class LibrdkafkaClient implements KafkaClient {
         this.properties = properties;
         this.queries = queries;
         topics = Pattern.compile(subscription);
-        instance = new LibrdkafkaInstance(library, properties, login, this::setCallbacks);
-        client = instance.client;
-        message = new LibrdkafkaRecord(instance.arena);
+        this.login = login;
+        fetcher = new LibrdkafkaFetchScheduler(KafkaClientOpener.fetchBytes(properties), this::end, this::setPaused);
+        use(openInstance());
         try {
-            instance.check((int) library.pollConsumer.call(client), "rd_kafka_poll_set_consumer");
             subscribe();
-            fetcher = new LibrdkafkaFetchScheduler(
-                    KafkaClientOpener.fetchBytes(properties), this::end, this::setPaused);
-            asyncCommits = new LibrdkafkaCommitQueue(library, instance);
         } catch (KafkaFailure | RuntimeException | Error e) {
+            asyncCommits.close();
             instance.close();
             throw e;
         }
+    }
+
+    private LibrdkafkaInstance openInstance() throws KafkaFailure {
+        LibrdkafkaInstance opened = new LibrdkafkaInstance(library, properties, login, this::setCallbacks);
+        try {
+            opened.check((int) library.pollConsumer.call(opened.client), "rd_kafka_poll_set_consumer");
+            return opened;
+        } catch (KafkaFailure | RuntimeException | Error e) {
+            opened.close();
+            throw e;
+        }
+    }
+
+    private void use(LibrdkafkaInstance opened) {
+        instance = opened;
+        client = opened.client;
+        message = new LibrdkafkaRecord(opened.arena);
+        asyncCommits = new LibrdkafkaCommitQueue(library, opened);
+        topicIds = new SeenTopicIds();
     }
 
     private void subscribe() throws KafkaFailure {
@@ -222,12 +242,19 @@ final class LibrdkafkaClient implements KafkaClient {
             throw fatalError;
         }
         receiver = to;
-        if (mustRejoin) {
+        boolean isOutdated = topicIds.isConsumerOutdated() && library.knowsEpochs();
+        if (mustRejoin || isOutdated) {
             mustRejoin = false;
             // Records that are dropped while this member leaves must not count as read.
             List.copyOf(assigned).forEach(this::pause);
             leaveGroup();
-            subscribe();
+            try {
+                if (isOutdated) {
+                    replaceInstance();
+                }
+            } finally {
+                subscribe();
+            }
         }
         try {
             deliver((int) limit.toMillis(), to);
@@ -240,6 +267,15 @@ final class LibrdkafkaClient implements KafkaClient {
             Throwables.throwIfUnchecked(thrown);
             throw (KafkaFailure) thrown;
         }
+    }
+
+    /// The library never finds the leader of a recreated topic's partition while its epoch is lower than the old one.
+    /// Source: `rd_kafka_toppar_leader_update` in `rdkafka_topic.c`.
+    private void replaceInstance() throws KafkaFailure {
+        LibrdkafkaInstance next = openInstance();
+        closeInstance();
+        use(next);
+        isMember = false;
     }
 
     private void deliver(int limitMillis, Receiver to) throws KafkaFailure {
@@ -400,7 +436,7 @@ final class LibrdkafkaClient implements KafkaClient {
 
     @Override
     public CompletableFuture<BrokerTopicMetadata> describeTopics(Set<KafkaPartition> own) {
-        return queries.describeTopics(topics, own);
+        return topicIds.watch(queries.describeTopics(topics, own));
     }
 
     @Override
@@ -443,13 +479,17 @@ final class LibrdkafkaClient implements KafkaClient {
         if (KafkaClientOpener.hasOwnInstanceId(properties) && fatalError == null) {
             leaveGroup();
         }
-        library.closeConsumer.call(client);
-        asyncCommits.close();
-        instance.close();
+        closeInstance();
         if (!isMember && fatalError == null) {
             queries.removeMember();
         }
         queries.close();
+    }
+
+    private void closeInstance() {
+        library.closeConsumer.call(client);
+        asyncCommits.close();
+        instance.close();
     }
 
     /// A member with a `group.instance.id` leaves only if it gives up its subscription before it closes. Source:
