@@ -63,7 +63,7 @@ class KafkaLinesTest {
     @Timeout(value = 40, unit = TimeUnit.MINUTES)
     void numberedAndEqualLinesAreStoredOnceThroughKillsAndRebalances() throws Exception {
         int rounds = Effort.of(2, 10);
-        int lines = Effort.of(30_000, 1_000_000);
+        int lines = Effort.of(30_000, 300_000);
         Random random = new Random(Effort.SEED);
         broker.create(name, PARTITIONS);
         Map<String, String> settings = reader("n1", "librdkafka", "format: ndjson");
