@@ -242,19 +242,13 @@ final class LibrdkafkaClient implements KafkaClient {
             throw fatalError;
         }
         receiver = to;
-        boolean isOutdated = topicIds.isConsumerOutdated() && library.knowsEpochs();
-        if (mustRejoin || isOutdated) {
+        if (topicIds.isConsumerOutdated() && library.knowsEpochs()) {
+            replaceInstance(to);
+        }
+        if (mustRejoin) {
             mustRejoin = false;
-            // Records that are dropped while this member leaves must not count as read.
-            List.copyOf(assigned).forEach(this::pause);
-            leaveGroup();
-            try {
-                if (isOutdated) {
-                    replaceInstance();
-                }
-            } finally {
-                subscribe();
-            }
+            pauseAndLeaveGroup();
+            subscribe();
         }
         try {
             deliver((int) limit.toMillis(), to);
@@ -271,11 +265,30 @@ final class LibrdkafkaClient implements KafkaClient {
 
     /// The library never finds the leader of a recreated topic's partition while its epoch is lower than the old one.
     /// Source: `rd_kafka_toppar_leader_update` in `rdkafka_topic.c`.
-    private void replaceInstance() throws KafkaFailure {
+    private void replaceInstance(Receiver to) throws KafkaFailure {
+        // Opens first: if that fails, this member does not make the group rebalance at each attempt.
         LibrdkafkaInstance next = openInstance();
+        pauseAndLeaveGroup();
         closeInstance();
         use(next);
         isMember = false;
+        mustRejoin = false;
+        if (!assigned.isEmpty()) {
+            loseAssignment(to);
+        }
+        subscribe();
+    }
+
+    /// Records that are dropped while this member leaves must not count as read.
+    private void pauseAndLeaveGroup() {
+        List.copyOf(assigned).forEach(this::pause);
+        leaveGroup();
+    }
+
+    /// A fenced consumer gives up its partitions without a rebalance.
+    private void loseAssignment(Receiver to) {
+        to.onPartitionsRevoked(List.copyOf(assigned), true);
+        assigned.clear();
     }
 
     private void deliver(int limitMillis, Receiver to) throws KafkaFailure {
@@ -332,9 +345,7 @@ final class LibrdkafkaClient implements KafkaClient {
         } else if (error == Librdkafka.FATAL) {
             fatalError = KafkaFailure.fenced(message.errorText(),
                     hasLostSession || KafkaClientOpener.hasOwnInstanceId(properties));
-            // The library has given up its partitions without a rebalance.
-            to.onPartitionsRevoked(List.copyOf(assigned), true);
-            assigned.clear();
+            loseAssignment(to);
             throw fatalError;
         } else if (partition.topic().isEmpty()) {
             // The error is one of the whole client: most often the group refuses it, and the library reports that at
