@@ -149,18 +149,21 @@ final class PatternGroups {
             Verdict verdict = marked == null ? KEPT : marked.verdict(null, group.name);
             boolean getsEarlierLines = earlierLines > 0 && isMessage(name);
             boolean getsLaterLines = laterLines < matched.length - 1 && isMessage(name);
-            // A pattern with `^` or `$` may match a piece alone, but not when the pieces are joined.
-            boolean isWhole = !getsEarlierLines && !getsLaterLines;
+            MarkedLine marks = marked;
+            if (marks != null && (getsEarlierLines || getsLaterLines)) {
+                marks = marks.joining(verdict, Slice.of(0, earlierLines), Slice.of(group.from, group.end - group.from),
+                        Slice.of(laterLines, getsLaterLines ? matched.length - laterLines : 0));
+            }
             if (getsEarlierLines) {
-                others.write(0, earlierLines, false, marked, verdict, text);
+                others.write(0, earlierLines, marks, verdict, text);
             }
             if (isSecret(group.name)) {
-                others.copy(group.from, group.end, isWhole, marked, verdict, text);
+                others.copy(group.from, group.end, true, marks, verdict, text);
             } else {
-                others.write(group.from, group.end, isWhole, marked, verdict, text);
+                others.write(group.from, group.end, marks, verdict, text);
             }
             if (getsLaterLines) {
-                others.write(laterLines, matched.length, false, marked, verdict, text);
+                others.write(laterLines, matched.length, marks, verdict, text);
             }
             LogfmtPairs.putString(text.array(), Slice.of(0, text.length()), false, json);
         }
@@ -182,7 +185,7 @@ final class PatternGroups {
 
     ByteSink textWithoutSecrets() throws MalformedRequestException {
         text.clear();
-        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), true, marked, KEPT, text);
+        requireNonNull(hidden).write(Slice.at(whole), Slice.end(whole), marked, KEPT, text);
         return text;
     }
 

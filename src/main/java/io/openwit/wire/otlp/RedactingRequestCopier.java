@@ -219,7 +219,7 @@ final class RedactingRequestCopier {
         }
         ByteSink rest = new ByteSink(ByteSink.MAX_BYTES);
         MarkedLine line = MarkedLine.of(row.redactor, row.rules.secrets(), text, Slice.of(0, text.length));
-        secrets.write(0, text.length, true, line, AttributeDropAndHashRules.KEPT, rest);
+        secrets.write(0, text.length, line, AttributeDropAndHashRules.KEPT, rest);
         return Arrays.copyOf(rest.array(), rest.length());
     }
 

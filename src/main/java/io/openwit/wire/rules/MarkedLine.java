@@ -11,6 +11,7 @@ import io.openwit.wire.redact.LinePart;
 import io.openwit.wire.redact.SearchedText;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -32,18 +33,22 @@ public final class MarkedLine {
     /// For each byte, and for the end: 0, or 1 more than the kind of its match.
     private final byte[] kinds;
 
-    private MarkedLine(Redactor redactor, AttributeDropAndHashRules rules, byte[] text, @Nullable SearchedText found) {
+    /// The marked bytes that the usual rules will miss; see [#joining].
+    private final BitSet missed = new BitSet();
+
+    private MarkedLine(Redactor redactor, AttributeDropAndHashRules rules, byte[] text, byte[] kinds) {
         this.redactor = redactor;
         this.rules = rules;
         this.text = text;
-        kinds = kindsOf(found, text.length);
+        this.kinds = kinds;
     }
 
     /// Searches the body of a log record; null if it has no match.
     public static @Nullable MarkedLine of(Redactor redactor, AttributeDropAndHashRules rules, byte[] bytes, long line) {
         SearchedText found = redactor.search(bytes, line, rules.of("body").hint(), false, List.of());
         return found == null ? null
-                : new MarkedLine(redactor, rules, Arrays.copyOfRange(bytes, Slice.at(line), Slice.end(line)), found);
+                : new MarkedLine(redactor, rules, Arrays.copyOfRange(bytes, Slice.at(line), Slice.end(line)),
+                        kindsOf(found, Slice.length(line)));
     }
 
     /// The same line, in which a match ends with one of these parts if it is complete there.
@@ -51,8 +56,31 @@ public final class MarkedLine {
         if (!redactor.hasPatterns()) {
             return this;
         }
-        return new MarkedLine(redactor, rules, text,
-                redactor.search(text, Slice.of(0, text.length), rules.of("body").hint(), false, parts));
+        SearchedText found = redactor.search(text, Slice.of(0, text.length), rules.of("body").hint(), false, parts);
+        return new MarkedLine(redactor, rules, text, kindsOf(found, text.length));
+    }
+
+    /// The same line, for pieces that are stored as one text. A pattern with `^` or `$` may match a piece alone, but
+    /// not in that text.
+    public MarkedLine joining(Verdict verdict, long... pieces) throws MalformedRequestException {
+        ByteSink joined = new ByteSink(ByteSink.MAX_BYTES);
+        for (long piece : pieces) {
+            joined.put(text, Slice.at(piece), Slice.length(piece));
+        }
+        byte[] found = searchValue(joined.array(), Slice.of(0, joined.length()), verdict.hint());
+        MarkedLine line = new MarkedLine(redactor, rules, text, kinds);
+        int inJoined = 0;
+        for (long piece : pieces) {
+            for (int at = Slice.at(piece); at < Slice.end(piece); at++, inJoined++) {
+                line.missed.set(at, kinds[at] != 0 && found[inJoined] == 0);
+            }
+        }
+        return line;
+    }
+
+    /// What the usual rules find in a value.
+    private byte[] searchValue(byte[] bytes, long value, FieldNameRedactionHint hint) {
+        return kindsOf(redactor.search(bytes, value, hint, true, List.of()), Slice.length(value));
     }
 
     private static byte[] kindsOf(@Nullable SearchedText found, int length) {
@@ -111,7 +139,8 @@ public final class MarkedLine {
     public void write(long piece, boolean isWhole, Verdict verdict, ByteSink out) throws MalformedRequestException {
         byte[] own = kindsIn(piece);
         boolean stays = isEmpty(own) || isSpared(verdict)
-                || isWhole && isFoundAlone(piece, own, verdict.hint()) && !mayEscapeInColumn(piece);
+                || isWhole && isFoundAlone(piece, own, verdict.hint()) && !mayEscapeInColumn(piece)
+                        && missed.get(Slice.at(piece), Slice.end(piece)).isEmpty();
         replace(piece, stays ? new byte[own.length] : own, out);
     }
 
@@ -148,7 +177,7 @@ public final class MarkedLine {
     /// Whether a search of the piece alone finds all its marks. Adds what that search finds, because it may miss this
     /// after a replacement.
     private boolean isFoundAlone(long piece, byte[] marks, FieldNameRedactionHint hint) {
-        byte[] alone = kindsOf(redactor.search(text, piece, hint, true, List.of()), Slice.length(piece));
+        byte[] alone = searchValue(text, piece, hint);
         boolean findsAll = true;
         for (int at = 0; at < marks.length; at++) {
             findsAll &= marks[at] == 0 || alone[at] != 0;

@@ -102,6 +102,28 @@ class RedactedLinesTest extends ShapingFixture {
                 .containsExactly("card <p>\n\tat checkout");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`',
+            textBlock = """
+                    {"url":"/pay?token=a1","password":"correct horse"} | horse
+                    {"email":"ann@example.com"}                        | example
+                    {"n":4111111111111111}                             | 4111
+                    """)
+    void aStackTraceDoesNotChangeWhatTheRulesMakeOfAMessage(String json, String secret) throws Exception {
+        use(Signal.LOGS, """
+                nested: true
+                drop: [password]
+                hash: [email]
+                redact: {find: [card, email], patterns: {p: 'token=\\S+'}}
+                parse: [{pattern: '(?P<level>\\w+) (?P<msg>.*)'}]
+                """);
+
+        var rows = stored(withoutService("ERROR sent " + json, "ERROR sent " + json + "\n\tat checkout"));
+
+        assertThat(rows.getLast().get("body")).asString().doesNotContain(secret)
+                .isEqualTo(rows.getFirst().get("body") + "\n\tat checkout");
+    }
+
     @Test
     void theBuiltInKindsAreHiddenInNumbersAndKeys() throws Exception {
         use(Signal.LOGS, "redact.find: [card, email]\nparse: [{}]");

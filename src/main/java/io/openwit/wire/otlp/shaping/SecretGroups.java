@@ -100,10 +100,9 @@ public final class SecretGroups {
 
     /// Appends a part of the text, without its secrets.
     ///
-    /// @param isWhole as for [MarkedLine#write]
     /// @param line the same text; null if `redact` finds nothing in it
     /// @param verdict on the key under which the part is stored
-    public void write(int from, int end, boolean isWhole, @Nullable MarkedLine line, Verdict verdict, ByteSink out)
+    public void write(int from, int end, @Nullable MarkedLine line, Verdict verdict, ByteSink out)
             throws MalformedRequestException {
         int at = from;
         for (Place place : places) {
@@ -114,10 +113,12 @@ public final class SecretGroups {
                 at = Math.min(end, place.end);
             }
         }
-        copy(at, end, isWhole && at == from, line, verdict, out);
+        copy(at, end, at == from, line, verdict, out);
     }
 
     /// As [#write], but the secret groups stay.
+    ///
+    /// @param isWhole as for [MarkedLine#write]
     public void copy(int from, int end, boolean isWhole, @Nullable MarkedLine line, Verdict verdict, ByteSink out)
             throws MalformedRequestException {
         if (line == null) {
