@@ -219,7 +219,8 @@ final class LoggerLineFinder {
         json.open(member.text, member.at, member.end - member.at);
         long key = Slice.of(0, member.key.written.length);
         Verdict verdict = secrets.of(line.lineOwner, member.key.written, key);
-        return verdict.isSecret() || secrets.isUndeclared(member.key.written, key) ? null : verdict;
+        boolean isHidden = verdict.isSecret() || secrets.namesSecret(member.key.written, key);
+        return isHidden || secrets.isUndeclared(member.key.written, key) ? null : verdict;
     }
 
     private boolean hasLevelAndMessage(Member object) throws MalformedRequestException {

@@ -6,6 +6,7 @@ import io.openwit.wire.encoding.MalformedRequestException;
 import io.openwit.wire.loglines.LogFieldNames.Field;
 import io.openwit.wire.otlp.shaping.LogfmtLine;
 import io.openwit.wire.otlp.shaping.SecretGroups;
+import io.openwit.wire.redact.SensitiveKind;
 import io.openwit.wire.rules.AttributeDropAndHashRules;
 import io.openwit.wire.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.wire.rules.DeclaredAttributeSchema.Unknown;
@@ -71,6 +72,12 @@ public final class SecretLogMemberFinder {
         }
         String name = LabelFieldWriter.string(from, key);
         return owner == null ? secrets.of(name) : secrets.ofMember(owner, name);
+    }
+
+    /// Whether `redact` hides values because they stand under this key.
+    boolean namesSecret(byte[] from, long key) {
+        return !isSuspended && rules.normalisation().redaction().find().contains(SensitiveKind.SECRET)
+                && secrets.of(LabelFieldWriter.string(from, key)).hint().namesSecret();
     }
 
     /// Whether the schema drops the attribute with this key.

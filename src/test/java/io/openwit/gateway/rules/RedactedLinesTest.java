@@ -125,6 +125,14 @@ class RedactedLinesTest extends ShapingFixture {
     }
 
     @Test
+    void anObjectUnderTheNameOfASecretIsNotTakenForTheLineOfALogger() throws Exception {
+        use(Signal.LOGS, "redact.find: [secret]\nparse: [{}]");
+
+        assertThat(stored(withoutService("{\"n\":1,\"password\":{\"level\":\"info\",\"message\":\"hunter2\"}}")))
+                .map(RedactedLinesTest::shown).singleElement().asString().contains("n=1").doesNotContain("hunter2");
+    }
+
+    @Test
     void theBuiltInKindsAreHiddenInNumbersAndKeys() throws Exception {
         use(Signal.LOGS, "redact.find: [card, email]\nparse: [{}]");
 
