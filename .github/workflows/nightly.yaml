@@ -29,6 +29,7 @@ jobs:
       - uses: ./.github/actions/maven
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: {init-shell: none}
+      - uses: ./.github/actions/python
       - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
         with: {go-version: "^1.27", cache: false}
       # The checkout belongs to the runner's user, and the tests run git as root.
