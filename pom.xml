@@ -98,7 +98,7 @@
     <hadoop.version>3.5.0</hadoop.version>
     <iceberg.version>1.12.0</iceberg.version>
     <jmh.version>1.37</jmh.version>
-    <jetty.version>12.1.16</jetty.version>
+    <jetty.version>12.1.17</jetty.version>
     <kafka.version>4.4.0</kafka.version>
     <!-- The stage `librdkafka` installs this version from conda-forge. It is the one in the image. -->
     <librdkafka.version>2.8.0</librdkafka.version>
@@ -229,6 +229,51 @@
         <groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.13</version>
       </dependency>
 
+      <!-- Only for tests -->
+      <dependency>
+        <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><version>0.30.0</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId><artifactId>micrometer-registry-otlp</artifactId><version>1.18.1</version>
+      </dependency>
+      <!-- parquet-java refers to some classes of Hadoop, which need no other library here. -->
+      <dependency>
+        <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId><version>${hadoop.version}</version>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId>
+        <version>${hadoop.version}</version>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId>
+        <version>${iceberg.version}</version><classifier>tests</classifier>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId><version>${parquet.version}</version>
+        <exclusions>
+          <exclusion><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></exclusion>
+          <exclusion><groupId>commons-pool</groupId><artifactId>commons-pool</artifactId></exclusion>
+          <exclusion><groupId>io.airlift</groupId><artifactId>aircompressor</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty.ee11</groupId><artifactId>jetty-ee11-servlet</artifactId>
+        <version>${jetty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId><version>13.15.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version>
+      </dependency>
+      <!-- It uses the SDK that the package has. -->
+      <dependency>
+        <groupId>software.amazon.msk</groupId><artifactId>aws-msk-iam-auth</artifactId><version>2.4.0</version>
+        <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      </dependency>
+
       <!-- Other libraries bring these in several versions. The manifest and the package must get the same one. -->
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>3.3.1</version>
@@ -244,7 +289,7 @@
     </dependencies>
   </dependencyManagement>
 
-  <!-- Each module names its own libraries. Those of the tests are in the profile `checked`. -->
+  <!-- Each module names its own libraries. Those that the shared fixtures of tests need are in the profile `checked`. -->
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.1</version></dependency>
   </dependencies>
@@ -400,7 +445,7 @@
       </properties>
       <build><directory>${project.basedir}/target/light</directory></build>
     </profile>
-    <!-- Every other build: the libraries of the tests, Error Prone and NullAway. -->
+    <!-- Every other build: the libraries of the tests' shared fixtures, Error Prone and NullAway. -->
     <profile>
       <id>checked</id>
       <activation><property><name>!light</name></property></activation>
@@ -424,32 +469,7 @@
           <groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId>
           <version>1.11.0-alpha</version><scope>test</scope>
         </dependency>
-        <!-- Tests use Flyway in place of the earlier releases, which migrate the same tables with it. -->
-        <dependency>
-          <groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId>
-          <version>13.15.0</version><scope>test</scope>
-        </dependency>
-        <!-- A real Kafka broker, which the tests start as a separate process. -->
-        <dependency>
-          <groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope>
-        </dependency>
-        <!-- Tests send as applications with the Java SDK do, and use OkHttp as a client of HTTP/2. -->
-        <dependency>
-          <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
-          <scope>test</scope>
-        </dependency>
         <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
-        <!-- AWS's own signer of tokens for MSK, to compare ours with. It uses the SDK that the package has. -->
-        <dependency>
-          <groupId>software.amazon.msk</groupId><artifactId>aws-msk-iam-auth</artifactId>
-          <version>2.4.0</version><scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <!-- The registry that Spring Boot applications send metrics with. -->
-        <dependency>
-          <groupId>io.micrometer</groupId><artifactId>micrometer-registry-otlp</artifactId>
-          <version>1.18.1</version><scope>test</scope>
-        </dependency>
         <dependency>
           <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope>
         </dependency>
@@ -461,43 +481,6 @@
         </dependency>
         <dependency>
           <groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.4.1</version><scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId>
-          <version>0.30.0</version><scope>test</scope>
-        </dependency>
-        <!-- parquet-java reads files of storage. Its classes refer to some of Hadoop's, which need no other library here. -->
-        <dependency>
-          <groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId>
-          <version>${parquet.version}</version><scope>test</scope>
-          <exclusions>
-            <exclusion><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></exclusion>
-            <exclusion><groupId>commons-pool</groupId><artifactId>commons-pool</artifactId></exclusion>
-            <exclusion><groupId>io.airlift</groupId><artifactId>aircompressor</artifactId></exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId>
-          <version>${hadoop.version}</version><scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <dependency>
-          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId>
-          <version>${hadoop.version}</version><scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
-        <!-- A REST catalog: the servlet of Iceberg's own tests. -->
-        <dependency>
-          <groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId>
-          <version>${iceberg.version}</version><classifier>tests</classifier><scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.eclipse.jetty.ee10</groupId><artifactId>jetty-ee10-servlet</artifactId>
-          <version>${jetty.version}</version><scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId>
-          <version>${jmh.version}</version><scope>test</scope>
         </dependency>
       </dependencies>
       <build>

@@ -80,5 +80,9 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>test</scope>
     </dependency>
+    <!-- AWS's own signer of tokens for MSK, to compare ours with -->
+    <dependency>
+      <groupId>software.amazon.msk</groupId><artifactId>aws-msk-iam-auth</artifactId><scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

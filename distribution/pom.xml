@@ -209,6 +209,43 @@
       <id>checked</id>
       <activation><property><name>!light</name></property></activation>
       <dependencies>
+        <!-- The registry that Spring Boot applications send metrics with -->
+        <dependency>
+          <groupId>io.micrometer</groupId><artifactId>micrometer-registry-otlp</artifactId><scope>test</scope>
+        </dependency>
+        <!-- Fuzzing -->
+        <dependency>
+          <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope>
+        </dependency>
+
+        <!-- The later stages and `bench` run the tests of all modules here, so they need those tests and their libraries. -->
+        <dependency>
+          <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId>
+          <classifier>tests</classifier><scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.eclipse.jetty.ee11</groupId><artifactId>jetty-ee11-servlet</artifactId><scope>test</scope>
+        </dependency>
+        <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
+        <dependency>
+          <groupId>software.amazon.msk</groupId><artifactId>aws-msk-iam-auth</artifactId><scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>io.openwit</groupId><artifactId>openwit-common</artifactId>
           <version>${project.version}</version><type>test-jar</type><scope>test</scope>

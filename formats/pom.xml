@@ -35,6 +35,9 @@
       <classifier>${native.duckdb}</classifier><scope>test</scope>
     </dependency>
 
+    <!-- The profile `bench` -->
+    <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
+
     <!-- Fixtures of tests -->
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-common</artifactId>

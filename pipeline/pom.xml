@@ -23,6 +23,20 @@
     <!-- Membership. It sends over a transport of our own, so it needs no Netty. -->
     <dependency><groupId>io.scalecube</groupId><artifactId>scalecube-cluster</artifactId></dependency>
 
+    <!-- A real Kafka broker, which the tests start as a separate process -->
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><scope>test</scope></dependency>
+    <!-- The Java SDK's usual sender, with OkHttp as a client of HTTP/2 -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Flyway migrates the same tables as the earlier releases did. -->
+    <dependency>
+      <groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId><scope>test</scope>
+    </dependency>
+    <!-- The profile `bench` -->
+    <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
+
     <!-- Fixtures of tests -->
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-common</artifactId>

@@ -28,6 +28,25 @@
       <version>${project.version}</version><scope>test</scope>
     </dependency>
 
+    <!-- parquet-java, as another reader of the files -->
+    <dependency>
+      <groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId><scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId><scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.hadoop</groupId><artifactId>hadoop-mapreduce-client-core</artifactId><scope>test</scope>
+    </dependency>
+    <!-- A REST catalog: the servlet of Iceberg's own tests -->
+    <dependency>
+      <groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId>
+      <classifier>tests</classifier><scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.jetty.ee11</groupId><artifactId>jetty-ee11-servlet</artifactId><scope>test</scope>
+    </dependency>
+
     <!-- Fixtures of tests -->
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-common</artifactId>
