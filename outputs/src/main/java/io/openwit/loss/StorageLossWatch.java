@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// the storage behind an endpoint has. It searches once more when the endpoint has caught up, because until then a
 /// missing batch may be on its way. While an alarm stands, it recounts the batches of that loss. At all other times it
 /// only asks each endpoint for the name of its start.
-public final class StorageLossWatch extends PagedLossWatch {
+final class StorageLossWatch extends PagedLossWatch {
     private static final Logger LOG = Logger.getLogger(StorageLossWatch.class.getName());
 
     /// The checkpoints are written this often. An outdated one only makes a search longer.
@@ -57,7 +57,7 @@ public final class StorageLossWatch extends PagedLossWatch {
     /// Raises the alarms that stood when the node stopped. Call this before the handoff starts.
     ///
     /// @throws IOException the directory `losses` cannot be read
-    public StorageLossWatch(LossWatchIngestNode node, PostgresBatchHistory history, Disk disk, Clocks clocks,
+    StorageLossWatch(LossWatchIngestNode node, PostgresBatchHistory history, Disk disk, Clocks clocks,
             Alarms alarms)
             throws IOException {
         super(clocks);

@@ -104,7 +104,7 @@ public final class WalCopyRecovery implements Stepper {
     }
 
     /// @param executor runs the downloads
-    public WalCopyRecovery(
+    WalCopyRecovery(
             ObjectStore store, Node node, DamagedWalBatchResender repair, Executor executor, Clocks clocks,
             Telemetry telemetry) {
         this.store = store;

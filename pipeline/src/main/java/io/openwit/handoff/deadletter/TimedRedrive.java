@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// twice is stored once.
 ///
 /// Owned by the thread that steps it, except for [#stop].
-public final class TimedRedrive implements OnDemandStepper {
+final class TimedRedrive implements OnDemandStepper {
     private static final Logger LOG = Logger.getLogger(TimedRedrive.class.getName());
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
@@ -64,7 +64,7 @@ public final class TimedRedrive implements OnDemandStepper {
     private volatile @Nullable FlightResender current;
 
     /// @param sending one permit, held while dead letters are sent, also by an operator's redrive
-    public TimedRedrive(BatchDeadLetterStore deadLetters, RedriveTarget.Flight route, OutputRowSelection selection,
+    TimedRedrive(BatchDeadLetterStore deadLetters, RedriveTarget.Flight route, OutputRowSelection selection,
             Semaphore sending, Clocks clocks) {
         this.deadLetters = deadLetters;
         this.route = route;
