@@ -1,5 +1,6 @@
 package io.openwit.disk;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -31,6 +32,23 @@ public final class Crc32cCombiner {
             crc.update(piece.duplicate());
         }
         return (int) crc.getValue();
+    }
+
+    /// The checksum of the first bytes of a file.
+    ///
+    /// @param buffer memory that is used
+    public static int of(DiskFile in, long bytes, ByteBuffer buffer) throws IOException {
+        CRC32C crc = new CRC32C();
+        update(crc, in, 0, bytes, buffer);
+        return (int) crc.getValue();
+    }
+
+    /// Adds the bytes of a file from `from` up to `end` to a checksum.
+    public static void update(CRC32C crc, DiskFile in, long from, long end, ByteBuffer buffer) throws IOException {
+        for (long at = from; at < end; at += buffer.capacity()) {
+            in.read(buffer.clear().limit((int) Math.min(buffer.capacity(), end - at)), at);
+            crc.update(buffer.flip());
+        }
     }
 
     /// The checksum of a first part followed by a second part.

@@ -4,7 +4,6 @@ import io.openwit.admin.backup.BackupManifest.Entry;
 import io.openwit.disk.Crc32cCombiner;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
-import io.openwit.storage.parquet.ParquetFileChecksums;
 import io.openwit.system.FileSystemVolume;
 import java.io.Closeable;
 import java.io.IOException;
@@ -103,7 +102,7 @@ final class BackupFileCopier implements Closeable {
     Entry describe(Path file) throws IOException {
         try (DiskFile in = disk.openForReading(file)) {
             bytesWritten += in.size();
-            return new Entry(in.size(), ParquetFileChecksums.checksum(in, in.size(), chunk), Entry.NO_STAMP);
+            return new Entry(in.size(), Crc32cCombiner.of(in, in.size(), chunk), Entry.NO_STAMP);
         }
     }
 

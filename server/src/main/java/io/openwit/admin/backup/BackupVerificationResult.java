@@ -1,10 +1,10 @@
 package io.openwit.admin.backup;
 
 import io.openwit.admin.backup.BackupManifest.Entry;
+import io.openwit.disk.Crc32cCombiner;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.model.FailureText;
-import io.openwit.storage.parquet.ParquetFileChecksums;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -47,7 +47,7 @@ public record BackupVerificationResult(Instant began, int files, long bytes, Lis
             try (DiskFile in = disk.openForReading(path)) {
                 if (in.size() != entry.length()) {
                     damages.add(path + " has " + in.size() + " bytes instead of " + entry.length());
-                } else if (ParquetFileChecksums.checksum(in, entry.length(), buffer) != entry.crc()) {
+                } else if (Crc32cCombiner.of(in, entry.length(), buffer) != entry.crc()) {
                     damages.add(path + " has changed since it was copied");
                 }
             } catch (IOException e) {

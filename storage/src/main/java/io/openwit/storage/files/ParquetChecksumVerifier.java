@@ -3,6 +3,7 @@ package io.openwit.storage.files;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.openwit.disk.ChecksummedTextFormat;
+import io.openwit.disk.Crc32cCombiner;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
@@ -97,7 +98,7 @@ public final class ParquetChecksumVerifier {
                 end.verifyBody(in, buffer);
                 return;
             }
-            int whole = ParquetFileChecksums.checksum(in, in.size(), buffer);
+            int whole = Crc32cCombiner.of(in, in.size(), buffer);
             Optional<Noted> noted = noted(file);
             if (noted.isPresent()) {
                 compare(file, whole, noted.get().whole);

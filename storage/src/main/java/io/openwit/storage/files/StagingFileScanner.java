@@ -2,11 +2,11 @@ package io.openwit.storage.files;
 
 import static java.nio.ByteOrder.LITTLE_ENDIAN;
 
+import io.openwit.disk.Crc32cCombiner;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.flight.FlightBatchMetadata;
 import io.openwit.model.MalformedBatchException;
-import io.openwit.storage.parquet.ParquetFileChecksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -183,7 +183,7 @@ final class StagingFileScanner {
     }
 
     private int checksum(CRC32C crc, long from, long bytes) throws IOException {
-        ParquetFileChecksums.update(crc, in, from, Math.min(size, from + bytes), piece);
+        Crc32cCombiner.update(crc, in, from, Math.min(size, from + bytes), piece);
         return (int) crc.getValue();
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.LittleEndian;
+import io.openwit.disk.Crc32cCombiner;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.DiskFile;
 import java.io.IOException;
@@ -101,10 +102,10 @@ final class LargePageChecksums {
                 throw new DamagedFileException(
                         file + " is damaged: it cannot have a page of " + length + " bytes at " + offset);
             }
-            ParquetFileChecksums.update(crc, in, at, offset, buffer);
+            Crc32cCombiner.update(crc, in, at, offset, buffer);
             at = offset + length;
         }
-        ParquetFileChecksums.update(crc, in, at, tailAt + CHECKSUM_AT, buffer);
+        Crc32cCombiner.update(crc, in, at, tailAt + CHECKSUM_AT, buffer);
         ParquetFileChecksums.compare(
                 file, "body without its large pages", (int) crc.getValue(), LittleEndian.getInt(tail, CHECKSUM_AT));
         return true;

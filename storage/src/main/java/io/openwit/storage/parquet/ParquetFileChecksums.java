@@ -111,7 +111,7 @@ public final class ParquetFileChecksums {
         if (!areThere()) {
             throw new DamagedFileException(file + " is damaged: it has no checksums");
         }
-        compare(file, "body", checksum(in, fileBytes - end.length, buffer), LittleEndian.getInt(end, BODY_AT));
+        compare(file, "body", Crc32cCombiner.of(in, fileBytes - end.length, buffer), LittleEndian.getInt(end, BODY_AT));
     }
 
     /// As [#verifyBody], but skips the [LargePageChecksums], which a reader verifies when it decompresses them.
@@ -125,23 +125,6 @@ public final class ParquetFileChecksums {
         if (found != expected) {
             throw new DamagedFileException(
                     String.format("%s is damaged: its %s has crc %08x, expected %08x", file, part, found, expected));
-        }
-    }
-
-    /// The CRC32C of the first bytes of a file.
-    ///
-    /// @param buffer memory that is used
-    public static int checksum(DiskFile in, long bytes, ByteBuffer buffer) throws IOException {
-        CRC32C crc = new CRC32C();
-        update(crc, in, 0, bytes, buffer);
-        return (int) crc.getValue();
-    }
-
-    /// Adds the bytes of a file from `from` up to `end` to a checksum.
-    public static void update(CRC32C crc, DiskFile in, long from, long end, ByteBuffer buffer) throws IOException {
-        for (long at = from; at < end; at += buffer.capacity()) {
-            in.read(buffer.clear().limit((int) Math.min(buffer.capacity(), end - at)), at);
-            crc.update(buffer.flip());
         }
     }
 
