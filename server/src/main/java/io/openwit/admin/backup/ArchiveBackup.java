@@ -1,6 +1,8 @@
 package io.openwit.admin.backup;
 
 import io.openwit.archive.ArchiveBackupLister;
+import io.openwit.disk.BackupCollector;
+import io.openwit.disk.CopiedFileVerifier;
 import io.openwit.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +23,7 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
             return;
         }
         int mismatches = 0;
-        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < BackupCollector.MAX_ATTEMPTS; attempt++) {
             ArchiveBackupLister lister = new ArchiveBackupLister(disk, directory);
             if (!lister.isDayUnchanged()) {
                 continue;
@@ -37,7 +39,7 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
             takeRest(lister);
             return;
         }
-        throw BackupFileCollector.restless(directory);
+        throw BackupCollector.restless(directory);
     }
 
     private void takeRest(ArchiveBackupLister lister) throws IOException {
@@ -78,7 +80,7 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
     private Optional<Map<Path, Long>> takeListed(ArchiveBackupLister lister, LocalDate day, Map<Path, Long> taken)
             throws IOException {
         Optional<Map<Path, Long>> listed = lister.files(day);
-        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < BackupCollector.MAX_ATTEMPTS; attempt++) {
             keepOnly(listed.orElse(Map.of()), taken);
             for (Map.Entry<Path, Long> file : listed.orElse(Map.of()).entrySet()) {
                 Path path = file.getKey();
@@ -94,7 +96,7 @@ record ArchiveBackup(Disk disk, BackupFileCollector collector, Path directory) {
             }
             listed = again;
         }
-        throw BackupFileCollector.restless(lister.folder(day));
+        throw BackupCollector.restless(lister.folder(day));
     }
 
     private void keepOnly(Map<Path, Long> wanted, Map<Path, Long> taken) throws IOException {

@@ -3,6 +3,8 @@ package io.openwit.admin.backup;
 import static java.util.Objects.requireNonNull;
 
 import io.openwit.admin.backup.BackupManifest.Entry;
+import io.openwit.disk.BackupCollector;
+import io.openwit.disk.CopiedFileVerifier;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.disk.Disk;
 import io.openwit.model.Clocks;
@@ -26,10 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// To *take* a file is quick: either the present backup has it, or it is pinned ([PinnedBackupSourceFile]). The pinned
 /// files are copied by [#flush], and earlier if too many are open. Used by one thread.
-final class BackupFileCollector implements Closeable {
-    /// Limits how often the backup looks again at something that the node has just changed. Then the backup fails.
-    static final int MAX_ATTEMPTS = 1_000;
-
+final class BackupFileCollector implements BackupCollector, Closeable {
     /// A file that changed this recently may change again without getting another stamp.
     private static final long STAMP_TICK_NANOS = 2_000_000_000L;
 
@@ -77,14 +76,10 @@ final class BackupFileCollector implements Closeable {
         this.maxPinned = maxPinned;
     }
 
-    static IOException restless(Path path) {
-        return new IOException(path + " has changed at each of " + MAX_ATTEMPTS + " looks");
-    }
-
     // --- taking files
 
-    /// The names in a directory; none if the node has deleted it.
-    List<String> list(Path directory) throws IOException {
+    @Override
+    public List<String> list(Path directory) throws IOException {
         try {
             return disk.list(directory);
         } catch (NoSuchFileException _) {
@@ -92,15 +87,8 @@ final class BackupFileCollector implements Closeable {
         }
     }
 
-    /// Takes a file with its present length. Does nothing if the file has been taken before.
-    ///
-    /// @return false if there is no such file
-    boolean take(Path file) throws IOException {
-        return take(file, CopiedFileVerifier.NONE);
-    }
-
-    /// As [#take(Path)], and has the copy checked.
-    boolean take(Path file, CopiedFileVerifier check) throws IOException {
+    @Override
+    public boolean take(Path file, CopiedFileVerifier check) throws IOException {
         return has(file) || take(file, Long.MAX_VALUE, false, check);
     }
 
@@ -142,10 +130,8 @@ final class BackupFileCollector implements Closeable {
         return true;
     }
 
-    /// Takes the files below a directory, except drafts.
-    ///
-    /// @param wanted is asked for each file and directory
-    void takeTree(Path directory, Predicate<Path> wanted) throws IOException {
+    @Override
+    public void takeTree(Path directory, Predicate<Path> wanted) throws IOException {
         for (String name : list(directory)) {
             Path path = directory.resolve(name);
             if (name.endsWith(Disk.DRAFT_SUFFIX) || name.equals(BackupDirectory.LOST_AND_FOUND) || !wanted.test(path)) {
@@ -159,8 +145,8 @@ final class BackupFileCollector implements Closeable {
         }
     }
 
-    /// Whether the path is a directory, or a link to one.
-    static boolean isDirectory(Path path) throws IOException {
+    @Override
+    public boolean isDirectory(Path path) throws IOException {
         return BackupSourceFileStat.of(path).filter(BackupSourceFileStat::isDirectory).isPresent();
     }
 
@@ -189,13 +175,14 @@ final class BackupFileCollector implements Closeable {
         });
     }
 
-    boolean has(Path file) {
+    @Override
+    public boolean has(Path file) {
         String name = nameOf(file);
         return pinned.containsKey(name) || next.files().containsKey(name);
     }
 
-    /// Takes a file out of the next backup, if it is in it.
-    void forget(Path file) throws IOException {
+    @Override
+    public void forget(Path file) throws IOException {
         String name = nameOf(file);
         damagedCopies.remove(name); // a segment that is recycled during its copy looks damaged
         Waiting waiting = pinned.remove(name);
@@ -207,8 +194,8 @@ final class BackupFileCollector implements Closeable {
         }
     }
 
-    /// Notes that the node's files are damaged.
-    void damaged(String what) {
+    @Override
+    public void damaged(String what) {
         damages.add(what);
     }
 

@@ -1,5 +1,6 @@
 package io.openwit.admin.backup;
 
+import io.openwit.disk.BackupCollector;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import java.io.Closeable;
@@ -22,14 +23,14 @@ record PinnedBackupSourceFile(DiskFile file, ByteBuffer head, long length) imple
         try {
             // A read beside a write can mix old and new bytes, so two reads have to agree.
             ByteBuffer head = head(file);
-            for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+            for (int attempt = 0; attempt < BackupCollector.MAX_ATTEMPTS; attempt++) {
                 ByteBuffer again = head(file);
                 if (again.equals(head)) {
                     return new PinnedBackupSourceFile(file, head, Math.min(maxLength, file.size()));
                 }
                 head = again;
             }
-            throw BackupFileCollector.restless(path);
+            throw BackupCollector.restless(path);
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;

@@ -73,7 +73,7 @@ record PostgresBackup(Disk disk, BackupFileCollector collector, Path cluster,
         for (Path path : before.keySet()) {
             if (!isValid) {
                 collector.forget(path);
-            } else if (BackupFileCollector.isDirectory(path)) {
+            } else if (collector.isDirectory(path)) {
                 collector.takeDirectory(path);
             }
         }

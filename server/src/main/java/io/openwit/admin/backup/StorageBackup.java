@@ -1,5 +1,6 @@
 package io.openwit.admin.backup;
 
+import io.openwit.disk.BackupCollector;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
 import io.openwit.storage.files.ConvertedBatchBitmap;
@@ -21,19 +22,21 @@ import java.util.Set;
 ///
 /// The restored storage makes `expected/` again, and completes `known/`. Both describe the files of the original, which
 /// goes on, so a whole copy of them would promise batches and files that the backup lacks.
-final class StorageBackup {
-    private final Disk disk;
-    private final BackupFileCollector collector;
-    private final StorageLayout layout;
-    private final ByteBuffer chunk = ByteBuffer.allocateDirect(BackupFileCopier.CHUNK_BYTES);
+public final class StorageBackup {
+    private static final int CHUNK_BYTES = 256 << 10;
 
-    StorageBackup(Disk disk, BackupFileCollector collector, Path directory) {
+    private final Disk disk;
+    private final BackupCollector collector;
+    private final StorageLayout layout;
+    private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
+
+    public StorageBackup(Disk disk, BackupCollector collector, Path directory) {
         this.disk = disk;
         this.collector = collector;
         layout = new StorageLayout(disk, directory);
     }
 
-    void take() throws IOException {
+    public void take() throws IOException {
         Path root = layout.root();
         // Only these bits tell that storage has taken the batches that retention or an erasure has deleted. They are
         // taken first, so that the backup finds every other batch that has a bit.
@@ -68,7 +71,7 @@ final class StorageBackup {
             return;
         }
         for (String name : collector.list(directory)) {
-            if (BackupFileCollector.isDirectory(directory.resolve(name))) {
+            if (collector.isDirectory(directory.resolve(name))) {
                 takePartitions(directory.resolve(name));
             }
         }
@@ -79,7 +82,7 @@ final class StorageBackup {
     private void takePartition(Path directory) throws IOException {
         Set<String> taken = new HashSet<>();
         List<String> names = collector.list(directory);
-        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < BackupCollector.MAX_ATTEMPTS; attempt++) {
             for (String name : names) {
                 if (name.endsWith(ParquetFileSummary.SUFFIX)
                         && collector.take(directory.resolve(name), this::verifyParquet)) {
@@ -96,7 +99,7 @@ final class StorageBackup {
             }
             names = again;
         }
-        throw BackupFileCollector.restless(directory);
+        throw BackupCollector.restless(directory);
     }
 
     private void verifyParquet(Path original, Path copy, long from) throws IOException {

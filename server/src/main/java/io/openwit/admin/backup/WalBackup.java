@@ -2,6 +2,7 @@ package io.openwit.admin.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.disk.BackupCollector;
 import io.openwit.disk.Disk;
 import io.openwit.wal.FollowerPositionFile;
 import io.openwit.wal.WalBackupFileFinder;
@@ -65,7 +66,7 @@ final class WalBackup {
     /// @return the position at which the copy ends
     private long takeSegments() throws IOException {
         long read = wal.farthestPosition();
-        for (int attempt = 0; attempt < BackupFileCollector.MAX_ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < BackupCollector.MAX_ATTEMPTS; attempt++) {
             NavigableSet<Long> numbers = wal.numbers();
             if (numbers.isEmpty()) {
                 return Long.MAX_VALUE;
@@ -82,7 +83,7 @@ final class WalBackup {
                 return end.getAsLong();
             }
         }
-        throw BackupFileCollector.restless(directory);
+        throw BackupCollector.restless(directory);
     }
 
     /// @return where the segment ends; empty if even its heads file is gone

@@ -1,12 +1,11 @@
-package io.openwit.admin.backup;
+package io.openwit.disk;
 
-import io.openwit.disk.DamagedFileException;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /// Compares the bytes that a backup has just copied with the checksums that the node has written into the file.
 @FunctionalInterface
-interface CopiedFileVerifier {
+public interface CopiedFileVerifier {
     /// For a file without checksums, and for one whose damage the node repairs by itself.
     CopiedFileVerifier NONE = (_, _, _) -> {};
 
