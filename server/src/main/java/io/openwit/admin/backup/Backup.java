@@ -4,6 +4,7 @@ import io.openwit.derive.DeriveService;
 import io.openwit.disk.Disk;
 import io.openwit.model.Clocks;
 import io.openwit.process.DataDirectory;
+import io.openwit.storage.files.StorageBackup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

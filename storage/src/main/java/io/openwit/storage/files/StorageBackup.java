@@ -1,15 +1,8 @@
-package io.openwit.admin.backup;
+package io.openwit.storage.files;
 
 import io.openwit.disk.BackupCollector;
 import io.openwit.disk.Disk;
 import io.openwit.disk.DiskFile;
-import io.openwit.storage.files.ConvertedBatchBitmap;
-import io.openwit.storage.files.ExpectedFileMarkers;
-import io.openwit.storage.files.MissingRowsTracker;
-import io.openwit.storage.files.ParquetFileSummary;
-import io.openwit.storage.files.StagingFileAppender;
-import io.openwit.storage.files.StagingFileSnapshot;
-import io.openwit.storage.files.StorageLayout;
 import io.openwit.storage.parquet.ParquetFileChecksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
