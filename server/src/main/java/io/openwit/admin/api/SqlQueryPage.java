@@ -13,11 +13,7 @@ import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.SqlQueryRunner;
 import io.openwit.storage.sql.VisibleTenants;
-import io.openwit.storage.sql.format.CsvResultWriter;
-import io.openwit.storage.sql.format.JsonResultWriter;
-import io.openwit.storage.sql.format.SpreadsheetCsvResultWriter;
-import io.openwit.storage.sql.format.TextTableResultWriter;
-import io.openwit.storage.sql.format.VerticalResultWriter;
+import io.openwit.storage.sql.format.QueryResultFormat;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -25,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.eclipse.jetty.http.HttpStatus;
 import org.jspecify.annotations.Nullable;
@@ -39,22 +34,12 @@ public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> othe
     @Override
     public Streamed answer(AdminRequest request) {
         boolean cuts = !request.given("cut").equals(Optional.of("false"));
-        return switch (request.given("format").orElse("json")) {
-            case "json" -> streamed(request, "application/json", JsonResultWriter::new);
-            case "csv" -> streamed(request, "text/csv; charset=utf-8", CsvResultWriter::new);
-            case "spreadsheet" -> streamed(request, "text/csv; charset=utf-8", SpreadsheetCsvResultWriter::new);
-            case "table" -> streamed(request, "text/plain; charset=utf-8", out -> new TextTableResultWriter(out, cuts));
-            case "vertical" -> streamed(request, "text/plain; charset=utf-8", VerticalResultWriter::new);
-            default -> throw new IllegalArgumentException("format must be json, csv, spreadsheet, table or vertical");
-        };
-    }
-
-    private Streamed streamed(AdminRequest request, String contentType, Function<Appendable, QueryResultSink> format) {
+        QueryResultFormat format = QueryResultFormat.ofLabel(request.given("format").orElse("json"));
         VisibleTenants visible = visibleTo(request);
         boolean isStrict = isStrict(request);
-        return new Streamed(contentType, (out, warnings) -> {
+        return new Streamed(format.contentType(), (out, warnings) -> {
             Writer text = new OutputStreamWriter(out, UTF_8);
-            QueryResultSink rows = format.apply(text);
+            QueryResultSink rows = format.writer(text, cuts);
             try {
                 query(request.body(), visible, rows, isStrict, warnings);
             } catch (RefusedWarningException e) {

@@ -13,7 +13,7 @@ import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;
 import io.openwit.storage.StorageSetup;
 import io.openwit.storage.sql.QueryFailedException.Reason;
-import io.openwit.storage.sql.format.JsonResultWriter;
+import io.openwit.storage.sql.format.QueryResultFormat;
 import io.openwit.telemetry.Metrics;
 import io.openwit.testing.Effort;
 import java.io.IOException;
@@ -460,7 +460,7 @@ class SqlGuardTest {
     }
 
     private static QueryResultSink nothing() {
-        return new JsonResultWriter(new Nowhere());
+        return QueryResultFormat.JSON.writer(new Nowhere(), false);
     }
 
     /// Discards everything written to it.

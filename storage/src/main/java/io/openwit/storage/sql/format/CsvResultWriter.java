@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a query result as CSV with a header line, as defined by RFC 4180. A null is an empty field; an empty string
 /// is `""`.
-public final class CsvResultWriter implements QueryResultSink {
+final class CsvResultWriter implements QueryResultSink {
     private final Appendable out;
 
     /// @param out not closed by this class
-    public CsvResultWriter(Appendable out) {
+    CsvResultWriter(Appendable out) {
         this.out = out;
     }
 

@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a query result as a JSON array with one object per line. Integers become numbers; maps and structs become
 /// objects.
-public final class JsonResultWriter implements QueryResultSink {
+final class JsonResultWriter implements QueryResultSink {
     private final Appendable out;
     private List<Column> columns = List.of();
     private boolean first = true;
 
     /// @param out not closed by this class
-    public JsonResultWriter(Appendable out) {
+    JsonResultWriter(Appendable out) {
         this.out = out;
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// as a formula gets an apostrophe in front. Every text is quoted, because a semicolon separates cells in some locales.
 ///
 /// @param out not closed by this class
-public record SpreadsheetCsvResultWriter(Appendable out) implements QueryResultSink {
+record SpreadsheetCsvResultWriter(Appendable out) implements QueryResultSink {
     /// Tells Excel that the file is UTF-8.
     private static final char BYTE_ORDER_MARK = 0xFEFF;
 

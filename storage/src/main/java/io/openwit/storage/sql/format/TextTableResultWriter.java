@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The first [#SAMPLE_ROWS] rows determine the column widths. A wider value in a later row shifts the rest of its line.
 /// Control characters are shown as dots.
-public final class TextTableResultWriter implements QueryResultSink {
+final class TextTableResultWriter implements QueryResultSink {
     static final int SAMPLE_ROWS = 200;
     static final int CUT_WIDTH = 60;
 
@@ -34,7 +34,7 @@ public final class TextTableResultWriter implements QueryResultSink {
 
     /// @param out not closed by this class
     /// @param cuts whether values are cut at [#CUT_WIDTH] characters
-    public TextTableResultWriter(Appendable out, boolean cuts) {
+    TextTableResultWriter(Appendable out, boolean cuts) {
         this.out = out;
         this.cuts = cuts;
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes a query result with one line for each column, and an empty line after each row. Nothing is cut.
 ///
 /// The further lines of a value, such as a stack trace, are indented, so they cannot be taken for a column.
-public final class VerticalResultWriter implements QueryResultSink {
+final class VerticalResultWriter implements QueryResultSink {
     /// A longer name shifts its value, so that it does not lengthen all lines.
     private static final int MAX_NAME_WIDTH = 32;
 
@@ -23,7 +23,7 @@ public final class VerticalResultWriter implements QueryResultSink {
     private long rows;
 
     /// @param out not closed by this class
-    public VerticalResultWriter(Appendable out) {
+    VerticalResultWriter(Appendable out) {
         this.out = out;
     }
 
