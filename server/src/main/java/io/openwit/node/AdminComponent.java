@@ -57,9 +57,6 @@ import io.openwit.process.Wiring;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.http.HttpSettings;
 import io.openwit.storage.StorageNode;
-import io.openwit.storage.lake.Lake;
-import io.openwit.storage.lake.repair.LakeRepair;
-import io.openwit.storage.publish.LakeLedgerWatch;
 import io.openwit.wal.follower.FollowerService;
 import java.time.Duration;
 import java.time.Instant;
@@ -133,14 +130,12 @@ final class AdminComponent {
         new LakeImportPages(storage.lakeImport(), wiring.telemetry()).addTo(routes());
     }
 
-    void show(StorageNode storage, Lake lake) {
-        LakeRepair repair = new LakeRepair(lake, storage.foreignBatches(), wiring.virtualThreads(), wiring.clocks());
+    /// @param storage has a lake
+    void showRepair(StorageNode storage) {
         routes().add(AdminPath.LAKE_REPAIR, question -> {
             // The event comes first, because a repair that fails halfway has had an effect too.
             wiring.telemetry().audit().repairOrdered(question.client());
-            // This node may not have noticed the restore yet.
-            storage.lakeWatch().ifPresent(LakeLedgerWatch::round);
-            return LakeRepairPage.of(repair.run());
+            return LakeRepairPage.of(storage.repairLake());
         });
     }
 

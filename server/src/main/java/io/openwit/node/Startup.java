@@ -13,7 +13,9 @@ import io.openwit.gateway.access.ReloadedTokensFile;
 import io.openwit.gateway.access.TokenLookup;
 import io.openwit.gateway.limits.Quota;
 import io.openwit.handoff.HandoffSettings;
+import io.openwit.keys.NodeSettings;
 import io.openwit.model.TenantId;
+import io.openwit.postgres.MetastoreConfigException;
 import io.openwit.process.CommandException;
 import io.openwit.process.ProcessSettings;
 import io.openwit.process.ShutdownSteps;
@@ -22,7 +24,9 @@ import io.openwit.process.Wiring;
 import io.openwit.reload.InvalidConfigFileException;
 import io.openwit.source.SourceSettings;
 import io.openwit.storage.LakeThreads;
+import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.LakeConfig;
 import io.openwit.wal.follower.FollowerService;
 import java.io.IOException;
 import java.util.Map;
@@ -235,15 +239,30 @@ final class Startup {
         if (!LakeConfigCheck.isOn(wiring.config())) {
             return openStorage(cluster, ownToken, Optional.empty());
         }
-        Lake lake = LakeOpener.open(wiring, objects, postgres.orElseThrow());
+        Lake lake = openLake(postgres.orElseThrow());
         LakeThreads threads = new LakeThreads(wiring, lake);
         shutdownSteps.add("lake", threads::stop);
         buckets.turnOn(ErasureBucket.Kind.LAKE, lake.objects());
         threads.start();
         StorageComponent storage = openStorage(cluster, ownToken, Optional.of(lake));
         shutdownSteps.add("lake-maintenance", threads.maintainWith(storage.node(), erasure::add)::run);
-        admin.show(storage.node(), lake);
+        admin.showRepair(storage.node());
         return storage;
+    }
+
+    /// Ends the start if the warehouse, Postgres or the catalog refuses this node, but not if they are only away.
+    private Lake openLake(PostgresComponent metadata) throws CommandException {
+        Lake lake = Lake.open(wiring.get(NodeSettings.NODE_ID_KEY), new LakeConfig(wiring.config()),
+                objects.open(LakeSettings.LAKE_WAREHOUSE), metadata.database(), wiring.clocks());
+        if (!metadata.isStarting()) {
+            try {
+                lake.checkLedger();
+            } catch (MetastoreConfigException e) {
+                throw PostgresComponent.misconfigured(e);
+            }
+        }
+        lake.checkCatalog();
+        return lake;
     }
 
     private StorageComponent openStorage(ClusterComponent cluster, Optional<String> ownToken, Optional<Lake> lake)

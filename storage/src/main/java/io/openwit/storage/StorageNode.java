@@ -20,6 +20,7 @@ import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.repair.LakeRepair;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.maintenance.ConversionTarget;
 import io.openwit.storage.maintenance.LocalParquetConversion;
@@ -86,7 +87,7 @@ public final class StorageNode implements AutoCloseable {
     private record LakeParts(
             LakeQueryInputFinder reader, StagedBatchPublisher publisher, LakeLedgerWatch watch,
             StoragePeerAnnouncer announcer,
-            LakeImport importer) {
+            LakeImport importer, LakeRepair repair) {
         static LakeParts open(
                 StorageOnDisk store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
                 Executor threads)
@@ -97,7 +98,9 @@ public final class StorageNode implements AutoCloseable {
             store.known.publishTo(watch);
             LakeImportRoundLimits limits = LakeImportRoundLimits.ofHeap(Runtime.getRuntime().maxMemory());
             return new LakeParts(reader, publisher, watch, new StoragePeerAnnouncer(store, lake, random, threads),
-                    new LakeImport(store, lake, publisher, limits, random, housekeeper));
+                    new LakeImport(store, lake, publisher, limits, random, housekeeper),
+                    new LakeRepair(lake, new ForeignParquetBatchIdReader(store.layout.temporary()), threads,
+                            store.clocks));
         }
     }
 
@@ -279,9 +282,12 @@ public final class StorageNode implements AutoCloseable {
         return inLake.map(LakeParts::watch);
     }
 
-    /// For a repair of the lake.
-    public ForeignParquetBatchIdReader foreignBatches() {
-        return new ForeignParquetBatchIdReader(store.layout.temporary());
+    /// Runs a [LakeRepair]. Only for a storage with a lake.
+    public LakeRepair.Result repairLake() throws IOException {
+        LakeParts parts = inLake.orElseThrow();
+        // This node may not have noticed the restore yet.
+        parts.watch.round();
+        return parts.repair.run();
     }
 
     public boolean hasLake() {

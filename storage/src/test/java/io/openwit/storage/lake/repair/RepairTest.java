@@ -20,6 +20,7 @@ import io.openwit.storage.lake.TestLake;
 import io.openwit.storage.lake.ledger.LedgerRepair;
 import io.openwit.storage.lake.ledger.OutdatedLedgerException;
 import io.openwit.storage.lake.ledger.PostgresLakeLedger;
+import io.openwit.storage.sql.ForeignParquetBatchIdReader;
 import io.openwit.testing.Effort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -307,7 +308,8 @@ class RepairTest {
     }
 
     private LakeRepair.Result repair(Lake through) throws IOException {
-        return new LakeRepair(through, first.node.foreignBatches(), Runnable::run, RunningStorage.CLOCKS).run();
+        ForeignParquetBatchIdReader batches = new ForeignParquetBatchIdReader(first.node.store().layout.temporary());
+        return new LakeRepair(through, batches, Runnable::run, RunningStorage.CLOCKS).run();
     }
 
     private long rows() throws IOException {
