@@ -313,7 +313,8 @@ class ErasureCrashTest {
 
         @Override
         public Work begin(TenantErasureRecord erasure) {
-            return new StorageErasure(new TenantStorageFiles(store, erasure.tenant()), stagingWriter, keeper)::advance;
+            return new StorageErasure(new TenantStorageFiles(store, erasure.tenant()), stagingWriter, keeper,
+                    Optional.empty())::advance;
         }
     }
 }

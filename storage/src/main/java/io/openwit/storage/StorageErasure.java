@@ -3,6 +3,7 @@ package io.openwit.storage;
 import io.openwit.disk.Disk;
 import io.openwit.stepper.TaskMailbox;
 import io.openwit.storage.files.TenantStorageFiles;
+import io.openwit.storage.lake.scan.LakeCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,17 +18,21 @@ public final class StorageErasure {
     private final TenantStorageFiles files;
     private final TaskMailbox stagingWriter;
     private final TaskMailbox housekeeper;
+    private final Optional<LakeCache> cache;
 
     /// Staging files from this number on have no rows of the tenant; 0 before the first call.
     private long firstWithout;
 
-    /// The temporary files at the first call of [#awaitCopies]; null before it.
+    /// The temporary files at the first call of [#dropCopies]; null before it.
     private @Nullable List<Path> copies;
 
-    public StorageErasure(TenantStorageFiles files, TaskMailbox stagingWriter, TaskMailbox housekeeper) {
+    /// @param cache empty without a lake
+    public StorageErasure(
+            TenantStorageFiles files, TaskMailbox stagingWriter, TaskMailbox housekeeper, Optional<LakeCache> cache) {
         this.files = files;
         this.stagingWriter = stagingWriter;
         this.housekeeper = housekeeper;
+        this.cache = cache;
     }
 
     /// Does what can be done at the moment.
@@ -50,11 +55,12 @@ public final class StorageErasure {
         return Optional.empty();
     }
 
-    /// Waits for the files that queries have downloaded from the lake and from other storage nodes. Call this when the
-    /// lake has no rows of the tenant, so that later downloads have none.
+    /// Clears the cache, and waits for the files that queries have downloaded from the lake and from other storage
+    /// nodes. Call this when the lake has no rows of the tenant, so that later downloads have none.
     ///
     /// @return what the erasure waits for; empty when the files are gone
-    public Optional<String> awaitCopies() throws IOException {
+    public Optional<String> dropCopies() throws IOException {
+        cache.ifPresent(LakeCache::clear);
         Disk disk = files.store().layout.disk();
         if (copies == null) {
             copies = files.downloads();

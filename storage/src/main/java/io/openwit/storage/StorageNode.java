@@ -323,12 +323,18 @@ public final class StorageNode implements AutoCloseable {
         lakeImport().ifPresent(importer -> importer.setErasures(erased));
     }
 
-    public TenantStorageFiles.Size sizeOf(TenantId tenant) throws IOException {
-        return new TenantStorageFiles(store, tenant).size();
+    /// What this disk has of a tenant, for the operator; empty if it has nothing.
+    public Optional<String> describe(TenantId tenant) throws IOException {
+        TenantStorageFiles.Size size = new TenantStorageFiles(store, tenant).size();
+        return size.files() + size.stagedRows() == 0
+                ? Optional.empty()
+                : Optional.of("Parquet files: " + size.files() + ", bytes: " + size.bytes()
+                        + ", rows that are not yet Parquet: " + size.stagedRows());
     }
 
     public StorageErasure erasureOf(TenantId tenant) {
-        return new StorageErasure(new TenantStorageFiles(store, tenant), stagingWriterMailbox, housekeeper);
+        return new StorageErasure(new TenantStorageFiles(store, tenant), stagingWriterMailbox, housekeeper,
+                lakeCache());
     }
 
     /// The files in quarantine that may have rows of any tenant.

@@ -45,7 +45,8 @@ class StorageErasureTest {
         stagingWriter = new TaskMailbox("lander", process.stagingWriter);
         keeper = new TaskMailbox("keeper", process.housekeeper);
         erasure =
-                new StorageErasure(new TenantStorageFiles(process.store, new TenantId("acme")), stagingWriter, keeper);
+                new StorageErasure(new TenantStorageFiles(process.store, new TenantId("acme")), stagingWriter, keeper,
+                        Optional.empty());
     }
 
     @Test

@@ -9,7 +9,6 @@ import io.openwit.storage.StorageErasure;
 import io.openwit.storage.StorageNode;
 import io.openwit.storage.lake.erase.LakeErasure;
 import io.openwit.storage.lake.erase.LakeErasureRowSelector;
-import io.openwit.storage.lake.scan.LakeCache;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -25,7 +24,7 @@ public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, ErasedTena
 
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
-        return Stream.of(lake.describe(tenant), new StorageEraser(storage).describe(tenant))
+        return Stream.of(lake.describe(tenant), storage.describe(tenant))
                 .flatMap(Optional::stream)
                 .reduce((inLake, onDisk) -> inLake + "; on this node: " + onDisk);
     }
@@ -62,8 +61,7 @@ public record LakeEraser(StorageNode storage, LakeErasure.Parts lake, ErasedTena
                     wait = tables.advance();
                 }
                 if (wait.isEmpty()) {
-                    storage.lakeCache().ifPresent(LakeCache::clear);
-                    wait = local.awaitCopies();
+                    wait = local.dropCopies();
                 }
                 return wait;
             }

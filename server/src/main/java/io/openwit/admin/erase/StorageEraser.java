@@ -5,7 +5,6 @@ import io.openwit.erase.ErasurePlace;
 import io.openwit.erase.TenantErasureRecord;
 import io.openwit.model.TenantId;
 import io.openwit.storage.StorageNode;
-import io.openwit.storage.files.TenantStorageFiles;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -18,11 +17,7 @@ public record StorageEraser(StorageNode storage) implements Eraser {
 
     @Override
     public Optional<String> describe(TenantId tenant) throws IOException {
-        TenantStorageFiles.Size size = storage.sizeOf(tenant);
-        return size.files() + size.stagedRows() == 0
-                ? Optional.empty()
-                : Optional.of("Parquet files: " + size.files() + ", bytes: " + size.bytes()
-                        + ", rows that are not yet Parquet: " + size.stagedRows());
+        return storage.describe(tenant);
     }
 
     @Override
