@@ -23,7 +23,6 @@ import io.openwit.storage.lake.Lake;
 import io.openwit.storage.sql.QueryFailedException;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
-import io.openwit.storage.sql.format.JsonResultWriter;
 import io.openwit.storage.sql.format.QueryResultFormat;
 import io.openwit.telemetry.Telemetry;
 import java.io.IOException;
@@ -215,7 +214,7 @@ public final class RunningStorage implements AutoCloseable {
 
     public String json(String sql, VisibleTenants visible) throws QueryFailedException {
         StringBuilder out = new StringBuilder();
-        JsonResultWriter json = QueryResultFormat.JSON.writer(out, false);
+        QueryResultSink json = QueryResultFormat.JSON.writer(out, false);
         try {
             node.sql().query(sql, visible, json);
             json.finish();
