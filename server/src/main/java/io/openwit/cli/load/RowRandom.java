@@ -3,7 +3,7 @@ package io.openwit.cli.load;
 /// Random numbers that depend only on a seed and a row's number. Not thread-safe.
 ///
 /// Source: SplitMix64 by Sebastiano Vigna.
-final class RowRandom {
+public final class RowRandom {
     private static final long GOLDEN = 0x9E3779B97F4A7C15L;
 
     private final long seed;
@@ -48,7 +48,7 @@ final class RowRandom {
         return (int) (next() >>> Long.SIZE - length);
     }
 
-    static long mix(long value) {
+    public static long mix(long value) {
         long z = (value ^ value >>> 30) * 0xBF58476D1CE4E5B9L;
         z = (z ^ z >>> 27) * 0x94D049BB133111EBL;
         return z ^ z >>> 31;

@@ -280,7 +280,8 @@ final class OtlpGeneratorTest {
                 .toList();
     }
 
-    static List<List<KeyValue>> attributes(Signal signal, byte[] request) throws InvalidProtocolBufferException {
+    public static List<List<KeyValue>> attributes(Signal signal, byte[] request)
+            throws InvalidProtocolBufferException {
         return switch (signal) {
             case LOGS -> logs(request).stream().map(LogRecord::getAttributesList).toList();
             case TRACES -> spans(request).stream().map(Span::getAttributesList).toList();
@@ -305,7 +306,7 @@ final class OtlpGeneratorTest {
         };
     }
 
-    static KeyValue value(List<KeyValue> row, String key) {
+    public static KeyValue value(List<KeyValue> row, String key) {
         return row.stream().filter(attribute -> attribute.getKey().equals(key)).findFirst().orElseThrow();
     }
 
