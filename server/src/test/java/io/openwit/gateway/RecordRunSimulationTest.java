@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.resource.v1.Resource;
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.gateway.access.Caller;
@@ -23,6 +22,7 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.RetentionDays;
 import io.openwit.model.Signal;
 import io.openwit.nodes.ReleasedData;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.source.SourceFixture;
 import io.openwit.testing.Effort;

@@ -1,8 +1,5 @@
 package io.openwit.cli.bench;
 
-import io.openwit.cli.load.LoadRequestFormat;
-import io.openwit.cli.load.LoadRequestTemplate;
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.columnar.BatchSealer;
 import io.openwit.columnar.OpenBatchColumns;
 import io.openwit.columnar.OpenBatchProvider;
@@ -17,6 +14,9 @@ import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.answer.RequestRowOutcomes;
 import io.openwit.otlp.decode.OtlpReader;
+import io.openwit.otlp.generate.LoadRequestFormat;
+import io.openwit.otlp.generate.LoadRequestTemplate;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.rules.RequestArrival;
 import io.openwit.rules.RequestContext;
 import io.openwit.rules.RowContentLimits;

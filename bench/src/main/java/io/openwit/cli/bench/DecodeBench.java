@@ -3,7 +3,6 @@ package io.openwit.cli.bench;
 import static io.openwit.cli.bench.BenchTable.format;
 
 import com.sun.management.ThreadMXBean;
-import io.openwit.cli.load.LoadRequestFormat;
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.encoding.ByteSink;
 import io.openwit.encoding.MalformedRequestException;
@@ -11,6 +10,7 @@ import io.openwit.loglines.NdjsonTranscoder;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
 import io.openwit.otlp.answer.RequestRowOutcomes;
+import io.openwit.otlp.generate.LoadRequestFormat;
 import io.openwit.rules.AttributeNormalisation;
 import io.openwit.rules.AttributeTypeCounts;
 import io.openwit.rules.DeclaredAttributeSchema;

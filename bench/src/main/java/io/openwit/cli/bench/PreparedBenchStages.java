@@ -1,6 +1,5 @@
 package io.openwit.cli.bench;
 
-import io.openwit.cli.load.LoadRequestFormat;
 import io.openwit.columnar.read.DecodedBatchRows;
 import io.openwit.encoding.ByteSink;
 import io.openwit.encoding.MalformedRequestException;
@@ -9,6 +8,7 @@ import io.openwit.model.Batch;
 import io.openwit.model.MalformedBatchException;
 import io.openwit.model.Signal;
 import io.openwit.otlp.answer.RequestRowOutcomes;
+import io.openwit.otlp.generate.LoadRequestFormat;
 import io.openwit.otlp.json.OtlpJsonTranscoder;
 import io.openwit.output.otlp.OtlpBackendConfig.Encoding;
 import io.openwit.output.otlp.OtlpRequestWriter;

@@ -3,8 +3,8 @@ package io.openwit.cli.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.demo.OtlpRowCounter;
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.model.Signal;
+import io.openwit.otlp.generate.OtlpGenerator;
 import java.io.ByteArrayInputStream;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;

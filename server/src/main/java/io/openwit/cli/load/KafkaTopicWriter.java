@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.model.FailureText;
 import io.openwit.model.Signal;
+import io.openwit.otlp.generate.OtlpGenerator;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -8,6 +8,7 @@ import io.openwit.cli.client.OtlpHttpClientSender;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.tls.ClientTls;
 import java.time.Duration;
 import java.util.HexFormat;

@@ -8,6 +8,8 @@ import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.model.Clocks;
 import io.openwit.model.CountText;
 import io.openwit.model.Signal;
+import io.openwit.otlp.generate.OtlpGenerator;
+import io.openwit.otlp.generate.RowRandom;
 import io.openwit.stepper.Backoff;
 import io.openwit.telemetry.JvmMetrics;
 import java.nio.ByteBuffer;

@@ -15,6 +15,7 @@ import io.openwit.cli.load.Target.Script;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.net.FreePort;
+import io.openwit.otlp.generate.OtlpGeneratorTest;
 import io.openwit.testing.Effort;
 import java.io.IOException;
 import java.time.Duration;

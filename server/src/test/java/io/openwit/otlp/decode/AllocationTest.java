@@ -3,7 +3,6 @@ package io.openwit.otlp.decode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.columnar.BatchSealer;
 import io.openwit.columnar.OpenBatchColumns;
 import io.openwit.columnar.OpenBatchProvider;
@@ -12,6 +11,7 @@ import io.openwit.encoding.MalformedRequestException;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.answer.RequestRowOutcomes;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.rules.RowContentLimits;
 import io.openwit.testing.Effort;
 import java.lang.management.ManagementFactory;

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.CodedInputStream;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.columnar.OpenBatchColumns;
 import io.openwit.columnar.OpenBatchProvider;
 import io.openwit.encoding.ByteSink;
@@ -16,6 +15,7 @@ import io.openwit.otlp.decode.OneBatch;
 import io.openwit.otlp.decode.OtlpJson;
 import io.openwit.otlp.decode.OtlpReader;
 import io.openwit.otlp.decode.Reading;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.rules.RowContentLimits;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;

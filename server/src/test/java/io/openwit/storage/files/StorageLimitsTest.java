@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.model.Signal;
 import io.openwit.otlp.decode.Reading;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.storage.RawPut;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

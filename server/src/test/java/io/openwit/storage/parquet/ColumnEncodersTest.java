@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.disk.Disk;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.model.Batch;
@@ -14,6 +13,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Invariant;
 import io.openwit.model.Signal;
 import io.openwit.otlp.decode.Reading;
+import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.stepper.BacklogPool;
 import io.openwit.storage.RunningStorage;

@@ -1,12 +1,12 @@
 package io.openwit.storage.parquet;
 
-import io.openwit.cli.load.OtlpGenerator;
 import io.openwit.columnar.read.ArrowIpcBoundsChecker;
 import io.openwit.columnar.read.SealedColumnReader;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
 import io.openwit.otlp.decode.Reading;
+import io.openwit.otlp.generate.OtlpGenerator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

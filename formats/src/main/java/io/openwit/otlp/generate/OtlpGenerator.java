@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.otlp.generate;
 
 import io.openwit.model.Signal;
 

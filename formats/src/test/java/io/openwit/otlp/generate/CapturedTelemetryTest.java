@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.otlp.generate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,6 @@
-package io.openwit.cli.load;
+package io.openwit.otlp.generate;
 
-import static io.openwit.cli.load.GeneratedTexts.utf8;
+import static io.openwit.otlp.generate.GeneratedTexts.utf8;
 
 import java.util.stream.Stream;
 

@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.otlp.generate;
 
 /// Random numbers that depend only on a seed and a row's number. Not thread-safe.
 ///

@@ -1,4 +1,4 @@
-package io.openwit.cli.load;
+package io.openwit.otlp.generate;
 
 /// A format in which senders post rows to the HTTP port.
 public enum LoadRequestFormat {

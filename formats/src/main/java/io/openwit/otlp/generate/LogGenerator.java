@@ -1,6 +1,7 @@
-package io.openwit.cli.load;
+package io.openwit.otlp.generate;
 
-import static io.openwit.cli.load.GeneratedTexts.utf8;
+import static io.openwit.otlp.generate.GeneratedTexts.utf8;
+
 
 /// Writes log records, with their fields from last to first. Not thread-safe.
 record LogGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, GeneratedTrace trace) {
