@@ -5,25 +5,15 @@ import static io.openwit.gateway.rules.RowRuleSettings.HASH_ALGORITHM;
 import static io.openwit.gateway.rules.RowRuleSettings.HASH_KEY_FILE;
 import static io.openwit.gateway.rules.RowRuleSettings.REDACT_PATTERNS;
 import static io.openwit.gateway.rules.RowRuleSettings.REDACT_WITH;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.keys.Config;
-import io.openwit.keys.NodeSettings;
-import io.openwit.reload.InvalidConfigFileException;
-import io.openwit.reload.WatchedConfigFiles;
-import io.openwit.rules.Sha256TextHasher;
 import io.openwit.rules.redact.SensitiveValueFinder;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import javax.crypto.SecretKey;
-import javax.crypto.spec.SecretKeySpec;
 
-/// Checks `normalisation.redact`, and checks and reads the key of hashes.
-public final class RedactConfigCheck {
-    private static final int MIN_KEY_BYTES = 16;
+/// Checks `normalisation.redact`, and whether hashes have a key.
+final class RedactConfigCheck {
     private static final String HOW_TO_ADD_KEY =
             "run `openssl rand -hex 32 > hash.key`, and write `" + HASH_KEY_FILE.name() + ": hash.key`";
 
@@ -61,24 +51,5 @@ public final class RedactConfigCheck {
                     + HASH_ALGORITHM.name() + ": plain_sha256` instead");
         }
         return List.of();
-    }
-
-    /// Reads the key, which only gateways need. What editors add around a line is no part of it.
-    public static Optional<SecretKey> readKey(Config config) throws InvalidConfigFileException {
-        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway() ? readKeyInAnyRole(config) : Optional.empty();
-    }
-
-    public static Optional<SecretKey> readKeyInAnyRole(Config config) throws InvalidConfigFileException {
-        Optional<Path> file = config.get(HASH_KEY_FILE);
-        if (file.isEmpty()) {
-            return Optional.empty();
-        }
-        String key =
-                new String(WatchedConfigFiles.read(file.get()), ISO_8859_1).replaceFirst("^\357\273\277", "").strip();
-        if (key.length() < MIN_KEY_BYTES) {
-            throw new InvalidConfigFileException(file.get() + ": the key has fewer than " + MIN_KEY_BYTES
-                    + " bytes; make one with `openssl rand -hex 32`");
-        }
-        return Optional.of(new SecretKeySpec(key.getBytes(ISO_8859_1), Sha256TextHasher.HMAC));
     }
 }

@@ -1,5 +1,6 @@
 package io.openwit.config;
 
+import io.openwit.config.check.RowRulesReader;
 import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.keys.Config;
 import java.util.ArrayList;
@@ -7,11 +8,10 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /// Finds entries of `normalisation.rename` that cannot work.
-public final class RenameRuleConfigCheck {
+final class RenameRuleConfigCheck {
     private RenameRuleConfigCheck() {}
 
     /// The errors, one line each. The configuration may lack keys that have errors themselves.
@@ -31,7 +31,7 @@ public final class RenameRuleConfigCheck {
                 }
             }
             // `rename: {Password: password}` beside `drop: [password]` is needless, but does what the operator wants.
-            matching(old, config.get(RowRuleSettings.DROP), false).ifPresent(drop -> errors.add(place(config, old)
+            RowRulesReader.matching(old, config.get(RowRuleSettings.DROP), false).ifPresent(drop -> errors.add(place(config, old)
                     + " has no effect, because normalisation.drop has " + drop + ": remove one of the two"));
         });
         return errors;
@@ -49,14 +49,5 @@ public final class RenameRuleConfigCheck {
             key = rename.get(key);
         }
         return start.equals(key) ? List.copyOf(path) : List.of();
-    }
-
-    /// The first entry of `normalisation.drop` or `normalisation.hash` that matches a key.
-    public static Optional<String> matching(String key, List<String> entries, boolean ignoresCase) {
-        return entries.stream()
-                .filter(entry -> entry.endsWith("*")
-                        ? key.regionMatches(ignoresCase, 0, entry, 0, entry.length() - 1)
-                        : ignoresCase ? key.equalsIgnoreCase(entry) : key.equals(entry))
-                .findFirst();
     }
 }

@@ -121,7 +121,7 @@ public final class CrossKeyChecks {
         rules.errors.addAll(ForgottenSwitchCheck.errors(config));
         rules.add("tls", TlsConfigCheck.errors(config));
         rules.add("security", TokenConfigCheck.errors(config));
-        rules.add("validation", RowRulesReader.errors(config));
+        rules.add("validation", RowRulesCheck.errors(config));
         rules.add("outputs", OutputConfigCheck.errors(config));
         rules.add("networking", GossipConfigCheck.errors(config));
         rules.errors.addAll(LakeConfigCheck.errors(config));
@@ -205,7 +205,7 @@ public final class CrossKeyChecks {
         KafkaConfigCheck.warning(config).ifPresent(warnings::add);
         warnings.addAll(KafkaClientCheck.warnings(config));
         LakeConfigCheck.warning(config).ifPresent(warnings::add);
-        warnings.addAll(RowRulesReader.warnings(config));
+        warnings.addAll(RowRulesCheck.warnings(config));
         warnings.addAll(RetentionConfigCheck.warnings(config));
         warnings.addAll(DeriveConfigWarnings.of(config));
         warnings.addAll(OutputConfigWarnings.of(config, now));

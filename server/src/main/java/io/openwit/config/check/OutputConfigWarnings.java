@@ -14,7 +14,6 @@ import static io.openwit.output.OutputEntryKeys.TENANTS;
 import io.openwit.archive.ArchiveConfig.OnLag;
 import io.openwit.archive.ArchiveSettings;
 import io.openwit.columnar.bytes.Slice;
-import io.openwit.config.RenameRuleConfigCheck;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigKey;
 import io.openwit.model.Signal;
@@ -108,18 +107,18 @@ final class OutputConfigWarnings {
         RedactionRules rules = RowRulesReader.redaction(config);
         redactor.rules(rules);
         byte[] text = values.getBytes(StandardCharsets.UTF_8);
-        return RenameRuleConfigCheck.matching(key, rules.except(), false).isEmpty()
+        return RowRulesReader.matching(key, rules.except(), false).isEmpty()
                 && redactor.finds(text, Slice.of(0, text.length), FieldNameRedactionHint.of(key));
     }
 
     private static Optional<String> changeOf(String key, AttributeNormalisation rules) {
-        if (RenameRuleConfigCheck.matching(key, rules.drop(), rules.nested()).isPresent()) {
+        if (RowRulesReader.matching(key, rules.drop(), rules.nested()).isPresent()) {
             return Optional.of("drops " + key + ": remove it from one of the two");
         }
         if (!rules.storedName(key).equals(key)) {
             return Optional.of("renames " + key + ": write " + rules.storedName(key));
         }
-        return RenameRuleConfigCheck.matching(key, rules.hash(), rules.nested())
+        return RowRulesReader.matching(key, rules.hash(), rules.nested())
                 .map(_ -> "hashes " + key + ": only hashes of values match");
     }
 

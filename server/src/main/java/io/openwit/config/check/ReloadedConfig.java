@@ -102,7 +102,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
         if (rules.hasRulesOf(before.rules)) {
             rules = before.rules;
         } else {
-            RowRulesReader.warnings(changed).forEach(LOG::warning);
+            RowRulesCheck.warnings(changed).forEach(LOG::warning);
         }
         inForce = new InForce(content, config, rules);
         SortedSet<String> others = config.differences(changed);

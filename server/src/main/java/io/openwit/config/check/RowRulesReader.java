@@ -16,30 +16,25 @@ import static io.openwit.gateway.rules.RowRuleSettings.SCHEMAS;
 import static io.openwit.gateway.rules.RowRuleSettings.SEMANTIC_CONVENTIONS;
 import static io.openwit.gateway.rules.RowRuleSettings.SET;
 import static io.openwit.gateway.rules.RowRuleSettings.TYPE_CONFLICTS;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.cluster.ClusterSettings;
-import io.openwit.config.RedactConfigCheck;
-import io.openwit.config.RenameRuleConfigCheck;
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
 import io.openwit.gateway.rules.StableAttributeNames;
-import io.openwit.handoff.HandoffSettings;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigKey;
 import io.openwit.keys.NodeSettings;
-import io.openwit.keys.ProcessRole;
-import io.openwit.postgres.PostgresSettings;
 import io.openwit.reload.InvalidConfigFileException;
-import io.openwit.rules.AttributeDropAndHashRules;
+import io.openwit.reload.WatchedConfigFiles;
 import io.openwit.rules.AttributeNormalisation;
 import io.openwit.rules.RedactionRules;
-import io.openwit.rules.RowContentLimits;
-import io.openwit.rules.RowRules;
 import io.openwit.rules.RowShaping;
+import io.openwit.rules.Sha256TextHasher;
 import io.openwit.rules.StoredRowRules;
 import io.openwit.rules.redact.CustomRedactionPattern;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -50,11 +45,14 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
 
 /// Makes the gateway's rules for rows from the configuration.
 public final class RowRulesReader {
     /// The keys that take effect when the file changes. All others need a restart.
-    static final Set<ConfigKey<?>> KEYS_OF_RULES = Set.copyOf(RowRuleSettings.SECTION.keys());
+    public static final Set<ConfigKey<?>> KEYS_OF_RULES = Set.copyOf(RowRuleSettings.SECTION.keys());
+
+    private static final int MIN_KEY_BYTES = 16;
 
     private RowRulesReader() {}
 
@@ -72,8 +70,8 @@ public final class RowRulesReader {
         }
     }
 
-    static RowRuleSet read(Config config) throws InvalidConfigFileException {
-        return read(config, RedactConfigCheck.readKey(config));
+    public static RowRuleSet read(Config config) throws InvalidConfigFileException {
+        return read(config, readKey(config));
     }
 
     /// The rules for rows that are sent to an output again.
@@ -83,7 +81,7 @@ public final class RowRulesReader {
         boolean hashes = !config.get(HASH).isEmpty() || config.get(REDACT_WITH) == RowRuleSettings.Replacement.HASH;
         try {
             return new StoredRowRules(
-                    read(config, hashes ? RedactConfigCheck.readKeyInAnyRole(config) : Optional.empty())::of);
+                    read(config, hashes ? readKeyInAnyRole(config) : Optional.empty())::of);
         } catch (InvalidConfigFileException e) {
             throw new IOException("nothing is sent without " + HASH_KEY_FILE.name()
                     + ", because the rows may be older than the rules that hash values: " + e.getMessage(), e);
@@ -98,6 +96,25 @@ public final class RowRulesReader {
                         + " older than these rules are sent without them");
     }
 
+    /// Reads the key, which only gateways need. What editors add around a line is no part of it.
+    public static Optional<SecretKey> readKey(Config config) throws InvalidConfigFileException {
+        return config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway() ? readKeyInAnyRole(config) : Optional.empty();
+    }
+
+    private static Optional<SecretKey> readKeyInAnyRole(Config config) throws InvalidConfigFileException {
+        Optional<Path> file = config.get(HASH_KEY_FILE);
+        if (file.isEmpty()) {
+            return Optional.empty();
+        }
+        String key =
+                new String(WatchedConfigFiles.read(file.get()), ISO_8859_1).replaceFirst("^\357\273\277", "").strip();
+        if (key.length() < MIN_KEY_BYTES) {
+            throw new InvalidConfigFileException(file.get() + ": the key has fewer than " + MIN_KEY_BYTES
+                    + " bytes; make one with `openssl rand -hex 32`");
+        }
+        return Optional.of(new SecretKeySpec(key.getBytes(ISO_8859_1), Sha256TextHasher.HMAC));
+    }
+
     private static RowRuleSet read(Config config, Optional<SecretKey> key) {
         AttributeNormalisation all = normalisation(config).with(key, redaction(config))
                 .with(new RowShaping(config.get(PARSE), config.get(DISCARD), config.get(SET)));
@@ -105,30 +122,7 @@ public final class RowRulesReader {
                 config.get(SCHEMAS), config.get(TYPE_CONFLICTS) == OnConflict.REJECT, all);
     }
 
-    static List<String> errors(Config config) {
-        List<String> errors = new ArrayList<>(revealedSecrets(config));
-        try {
-            RedactConfigCheck.readKey(config);
-        } catch (InvalidConfigFileException e) {
-            errors.add(config.about(HASH_KEY_FILE) + ": " + e.getMessage());
-        }
-        return errors;
-    }
-
-    /// Finds the values of `set` that are made from what `drop` or `hash` hides.
-    private static List<String> revealedSecrets(Config config) {
-        AttributeDropAndHashRules secrets =
-                new AttributeDropAndHashRules(new RowRules(Optional.empty(), false, normalisation(config)));
-        return config.get(SET).stream().flatMap(rule -> rule.expressions().stream()
-                .flatMap(expression -> expression.keysRead().stream()).flatMap(path -> secrets.hidden(path).stream())
-                .distinct()
-                .map(key -> config.where(SET) + rule.label() + " makes a value from "
-                        + key.replaceAll("\\p{Cntrl}", " ")
-                        + ", which normalisation.drop or normalisation.hash hides: remove one of the two"))
-                .toList();
-    }
-
-    static RedactionRules redaction(Config config) {
+    public static RedactionRules redaction(Config config) {
         List<String> except = new ArrayList<>(config.get(REDACT_EXCEPT));
         if (config.get(SEMANTIC_CONVENTIONS)) {
             addOtherNames(except, false);
@@ -140,7 +134,7 @@ public final class RowRulesReader {
     }
 
     /// Whether one configuration keeps a value out of storage that the other may store, or hash without a key.
-    static boolean hidesMore(Config one, Config other) {
+    public static boolean hidesMore(Config one, Config other) {
         return !secretKeys(other).containsAll(secretKeys(one))
                 || (isNested(one) && !other.get(NESTED))
                 || (one.get(HASH_KEY_FILE).isPresent() && other.get(HASH_KEY_FILE).isEmpty())
@@ -155,12 +149,12 @@ public final class RowRulesReader {
 
     /// Whether `nested` has an effect. Without rules, the result must equal [AttributeNormalisation#NONE], for which
     /// the readers skip all rules.
-    static boolean isNested(Config config) {
+    public static boolean isNested(Config config) {
         return config.get(NESTED) && !secretKeys(config).isEmpty();
     }
 
     /// The rules that go by keys.
-    static AttributeNormalisation normalisation(Config config) {
+    public static AttributeNormalisation normalisation(Config config) {
         List<String> drop = new ArrayList<>(config.get(DROP));
         List<String> hash = new ArrayList<>(config.get(HASH));
         Map<String, String> rename = new HashMap<>(config.all(RENAME));
@@ -170,34 +164,6 @@ public final class RowRulesReader {
             addStableNames(rename);
         }
         return new AttributeNormalisation(drop, hash, rename, config.get(KEYS), isNested(config));
-    }
-
-    static List<String> warnings(Config config) {
-        List<String> warnings = new ArrayList<>(CostlyPatternCheck.warnings(config));
-        if (config.get(TYPE_CONFLICTS) == OnConflict.REJECT && ClusterSettings.gossipAddress(config).isPresent()
-                && config.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
-            warnings.add(config.about(TYPE_CONFLICTS) + " is reject, but each gateway learns the types from its own"
-                    + " first rows, so one may reject what another accepts: declare the types in validation.schemas;"
-                    + " see docs/rules.md#reject-inconsistent-types");
-        }
-        if (redaction(config).isOn() && config.get(HASH_KEY_FILE).isEmpty() && hasOwnKeyButSharedStorage(config)) {
-            warnings.add(config.where(REDACT_FIND) + "normalisation.redact hashes the values of metrics with a key that"
-                    + " only this node has, so a series that also reaches storage through another node counts twice:"
-                    + " give all nodes the same " + HASH_KEY_FILE.name() + "; see docs/reference/rules.md#metrics");
-        }
-        if (config.get(RowRuleSettings.MAX_VALUE_BYTES) > RowContentLimits.MAX_ROW_BYTES) {
-            warnings.add(config.about(RowRuleSettings.MAX_VALUE_BYTES) + " is above the limit of a row, which is "
-                    + (RowContentLimits.MAX_ROW_BYTES >> 20) + "MiB with its resource and scope: a longer value is"
-                    + (config.get(RowRuleSettings.ON_EXCESS) == RowRuleSettings.OnExcess.TRUNCATE ? " cut"
-                            : " rejected")
-                    + " all the same");
-        }
-        return warnings;
-    }
-
-    private static boolean hasOwnKeyButSharedStorage(Config config) {
-        return config.get(NodeSettings.DEPLOYMENT_ROLE) == ProcessRole.STANDALONE
-                && config.get(PostgresSettings.POSTGRES).isEmpty() && HandoffSettings.namesEndpoints(config);
     }
 
     /// Renames the old names of the semantic conventions, unless the operator renames them.
@@ -219,9 +185,18 @@ public final class RowRulesReader {
     }
 
     private static void addIfListed(String name, String otherName, List<String> entries, boolean ignoresCase) {
-        if (RenameRuleConfigCheck.matching(name, entries, ignoresCase).isPresent()
-                && RenameRuleConfigCheck.matching(otherName, entries, ignoresCase).isEmpty()) {
+        if (matching(name, entries, ignoresCase).isPresent()
+                && matching(otherName, entries, ignoresCase).isEmpty()) {
             entries.add(otherName);
         }
+    }
+
+    /// The first entry of `normalisation.drop` or `normalisation.hash` that matches a key.
+    public static Optional<String> matching(String key, List<String> entries, boolean ignoresCase) {
+        return entries.stream()
+                .filter(entry -> entry.endsWith("*")
+                        ? key.regionMatches(ignoresCase, 0, entry, 0, entry.length() - 1)
+                        : ignoresCase ? key.equalsIgnoreCase(entry) : key.equals(entry))
+                .findFirst();
     }
 }
