@@ -1,7 +1,7 @@
 package io.openwit.config;
 
-import io.openwit.config.check.RowRulesReader;
 import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -2,6 +2,7 @@ package io.openwit.config.check;
 
 import static io.openwit.output.OutputEntryKeys.OTLP_HEADERS_FILE;
 
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import io.openwit.model.Clocks;
 import io.openwit.output.OutputConfig;

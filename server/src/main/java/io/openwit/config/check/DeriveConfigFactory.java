@@ -16,6 +16,7 @@ import io.openwit.derive.DeriveConfigWarnings;
 import io.openwit.derive.DeriveService;
 import io.openwit.derive.DeriveSettings;
 import io.openwit.derive.HidingRules;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import java.util.ArrayList;
 import java.util.List;

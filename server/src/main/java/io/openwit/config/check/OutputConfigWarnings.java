@@ -14,6 +14,7 @@ import static io.openwit.output.OutputEntryKeys.TENANTS;
 import io.openwit.archive.ArchiveConfig.OnLag;
 import io.openwit.archive.ArchiveSettings;
 import io.openwit.columnar.bytes.Slice;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigKey;
 import io.openwit.model.Signal;

@@ -6,6 +6,7 @@ import io.openwit.config.check.TruncatedConfigCheck.Content;
 import io.openwit.derive.DeriveSettings;
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.handoff.HandoffSettings;
 import io.openwit.keys.Config;
 import io.openwit.keys.NodeSettings;

@@ -8,6 +8,7 @@ import static io.openwit.gateway.rules.RowRuleSettings.TYPE_CONFLICTS;
 import io.openwit.cluster.ClusterSettings;
 import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.handoff.HandoffSettings;
 import io.openwit.keys.Config;
 import io.openwit.keys.NodeSettings;

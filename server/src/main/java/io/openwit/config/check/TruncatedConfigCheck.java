@@ -3,6 +3,7 @@ package io.openwit.config.check;
 import static io.openwit.output.OutputSettings.OUTPUTS;
 
 import io.openwit.derive.DeriveSettings;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import io.openwit.output.OutputConfigEntry;
 import java.util.List;

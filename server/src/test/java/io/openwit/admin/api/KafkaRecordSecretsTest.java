@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.hash.Hashing;
 import io.openwit.config.check.CrossKeyChecks;
-import io.openwit.config.check.RowRulesReader;
 import io.openwit.deadletter.InputDeadLetter.Payload;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.io.ByteArrayOutputStream;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.entry;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.archive.ArchiveSettings;
 import io.openwit.config.ConfigKeys;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.RowRuleSettings;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigException;
 import io.openwit.model.Signal;

@@ -14,6 +14,7 @@ import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RedactedKafkaRecord;
 import io.openwit.gateway.RejectedRowSink;
 import io.openwit.gateway.RequestEncoding;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;

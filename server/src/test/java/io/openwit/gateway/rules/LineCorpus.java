@@ -9,7 +9,6 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.config.check.CrossKeyChecks;
 import io.openwit.config.check.GatewayConfigFactory;
-import io.openwit.config.check.RowRulesReader;
 import io.openwit.gateway.DryRun;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.access.Caller;

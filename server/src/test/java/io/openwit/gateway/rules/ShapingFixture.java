@@ -5,7 +5,6 @@ import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.columnar.OpenedRows;
 import io.openwit.config.check.CrossKeyChecks;
-import io.openwit.config.check.RowRulesReader;
 import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.keys.Config;

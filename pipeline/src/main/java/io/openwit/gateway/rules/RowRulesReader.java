@@ -1,4 +1,4 @@
-package io.openwit.config.check;
+package io.openwit.gateway.rules;
 
 import static io.openwit.gateway.rules.RowRuleSettings.DISCARD;
 import static io.openwit.gateway.rules.RowRuleSettings.DROP;
@@ -18,10 +18,7 @@ import static io.openwit.gateway.rules.RowRuleSettings.SET;
 import static io.openwit.gateway.rules.RowRuleSettings.TYPE_CONFLICTS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.openwit.gateway.rules.RowRuleSet;
-import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.gateway.rules.RowRuleSettings.OnConflict;
-import io.openwit.gateway.rules.StableAttributeNames;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigKey;
 import io.openwit.keys.NodeSettings;
