@@ -2,17 +2,20 @@ package io.openwit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.config.check.CrossKeyChecks;
 import io.openwit.disk.Disk;
 import io.openwit.disk.FileSystemDisk;
+import io.openwit.handoff.HandoffSettings;
+import io.openwit.ingest.IngestSettings;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigException;
+import io.openwit.keys.NodeSettings;
+import io.openwit.keys.TestConfig;
+import io.openwit.postgres.PostgresSettings;
 import io.openwit.testing.ManualClocks;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -80,7 +83,8 @@ class EpochFloorTest {
     }
 
     private StartEpochFinder of(String... settings) throws ConfigException {
-        Config config = CrossKeyChecks.read(Optional.empty(), List.of(settings), Optional.empty(), _ -> null);
+        Config config = TestConfig.of(List.of(settings), NodeSettings.SECTION, PostgresSettings.SECTION,
+                ClusterSettings.SECTION, IngestSettings.WAL, HandoffSettings.SECTION);
         return new StartEpochFinder(config, disk, archive, clocks);
     }
 

@@ -2,8 +2,10 @@ package io.openwit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.config.check.CrossKeyChecks;
+import io.openwit.handoff.HandoffSettings;
 import io.openwit.keys.Config;
+import io.openwit.keys.NodeSettings;
+import io.openwit.keys.TestConfig;
 import io.openwit.model.MemberState;
 import io.openwit.model.NodeId;
 import io.openwit.testing.ManualClocks;
@@ -13,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +27,7 @@ class LocalMemberDescriptionTest {
 
     LocalMemberDescriptionTest(@TempDir Path directory) throws Exception {
         ManualClocks clocks = new ManualClocks();
-        Config config = CrossKeyChecks.read(Optional.empty(), List.of(), Optional.empty(), _ -> null);
+        Config config = config(List.of());
         drain = new DrainState(new NodeId("n1"), directory.resolve("drain"), Duration.ZERO, clocks);
         state = new LocalMemberState(drain);
         member = new LocalMemberDescription(config, state, Map::of, clocks);
@@ -43,7 +44,7 @@ class LocalMemberDescriptionTest {
     @Test
     void sourceOnAllAddressesIsAnnouncedWhereGossipListens() throws Exception {
         List<String> sets = List.of("networking.gossip.listen_addr=127.0.0.2:7946");
-        Config config = CrossKeyChecks.read(Optional.empty(), sets, Optional.empty(), _ -> null);
+        Config config = config(sets);
 
         LocalMemberDescription own =
                 new LocalMemberDescription(config, state, () -> Map.of("bulk", "0.0.0.0:50051"), new ManualClocks());
@@ -86,5 +87,9 @@ class LocalMemberDescriptionTest {
     private int announcedCapacity(int freePercent) {
         usedShare = (100 - freePercent) / 100.0;
         return member.now().capacity();
+    }
+
+    private static Config config(List<String> sets) {
+        return TestConfig.of(sets, NodeSettings.SECTION, ClusterSettings.SECTION, HandoffSettings.SECTION);
     }
 }

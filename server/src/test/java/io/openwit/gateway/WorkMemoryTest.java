@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.logs.v1.ScopeLogs;
-import io.openwit.config.check.CrossKeyChecks;
 import io.openwit.gateway.GatewayFixture.Call;
 import io.openwit.gateway.GatewayFixture.Limits;
 import io.openwit.gateway.limits.RequestBody;
+import io.openwit.gateway.rules.RowRuleSettings;
 import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.keys.Config;
+import io.openwit.keys.NodeSettings;
+import io.openwit.keys.TestConfig;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Rejected;
@@ -19,7 +21,6 @@ import io.openwit.model.Outcome.Throttled;
 import io.openwit.model.Signal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,7 +59,7 @@ class WorkMemoryTest {
         limits.maxBufferBytes = bufferBytes;
         limits.workBytes = workBytes;
         GatewayFixture at = new GatewayFixture(limits);
-        Config config = CrossKeyChecks.read(Optional.empty(), List.of(rules), Optional.empty(), _ -> null);
+        Config config = TestConfig.of(List.of(rules), NodeSettings.SECTION, RowRuleSettings.SECTION);
         at.rules = RowRulesReader.book(config).of(ACME, Signal.LOGS);
         return at;
     }

@@ -13,11 +13,11 @@ import java.util.Properties;
 
 /// The attributes of OpenTelemetry's semantic conventions that have a stable successor with the same values. The
 /// resource file names its source.
-public final class StableAttributeNames {
+final class StableAttributeNames {
     private static final String TABLE = "/semconv/stable-attributes.properties";
 
     /// New names by old ones. No new name is an old one of another attribute.
-    public static final Map<String, String> BY_OLD_NAME = read();
+    static final Map<String, String> BY_OLD_NAME = read();
 
     private StableAttributeNames() {}
 

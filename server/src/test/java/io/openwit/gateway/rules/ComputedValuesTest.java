@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The expressions and columns of `set`, from the configuration to the batches of a gateway.
-class ComputedValuesTest extends ShapingFixture {
+class ComputedValuesTest extends CheckedShapingFixture {
     private static final String ROUTES =
             "set: [{signal: traces, columns: {name: {sql: \"regexp_replace(name, '/[0-9]+', '/{id}', 'g')\"}}}]";
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The key `resource` of a schema, from the configuration to the batches and dead letters of a gateway.
-class ResourceSchemaTest extends ShapingFixture {
+class ResourceSchemaTest extends CheckedShapingFixture {
     private static final String REQUIRED = "{type: string, required: true}";
     private static final String NEEDS_SERVICE = "resource: {service.name: " + REQUIRED + "}";
     private static final String NO_SERVICE = "resource attribute service.name: expected string, found none";

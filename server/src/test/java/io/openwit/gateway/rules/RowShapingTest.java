@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.protobuf.UnknownFieldSet;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
-import io.openwit.config.check.CrossKeyChecks;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
@@ -457,28 +456,6 @@ class RowShapingTest extends ShapingFixture {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = ';', quoteCharacter = '~',
-            textBlock = """
-                    normalisation.discard: [{signal: logs, where: "not regexp_matches(body, '%s') or false"}]
-                    normalisation.set: [{signal: logs, where: "regexp_matches(body, '%s')", attributes: {a: b}}]
-                    normalisation.set: [{signal: logs, attributes: {a: {sql: "regexp_extract(body, '%s')"}}}]
-                    derive.spans: {by: ["regexp_extract(name, '%s')"]}
-                    outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.drop_traces.logs: "regexp_matches(body, '%s')"}]
-                    normalisation.parse: [{pattern: '%s(?P<a>b)'}]
-                    normalisation.redact.patterns.own: '%s'
-                    derive.counts: [{name: n, signal: logs, where: "regexp_matches(body, '%s')"}]
-                    outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.where.logs: "regexp_matches(body, '%s')"}]
-                    """)
-    void aCostlyPatternGetsAWarning(String yaml) throws Exception {
-        for (String pattern : List.of("word.{1,500}7", "^.*a[^b]{300}", "^.{1,500}7", "[0-9a-f]{64}.*a+",
-                "^[^|]{1,500}word", "^a,[*+].{1,500}7", "^.{1,500}7|[a]")) {
-            assertThat(CrossKeyChecks.warnings(config(yaml.formatted(pattern)), Instant.EPOCH))
-                    .filteredOn(warning -> warning.contains("costly") && warning.contains(pattern))
-                    .hasSize(pattern.startsWith("word") || pattern.startsWith("^.*") || pattern.endsWith("]") ? 1 : 0);
-        }
-    }
-
-    @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             discard: [{signal: logs, where: severty < 9}] | the nearest known one is severity
             discard: [{where: severity < 9}]              | where needs a signal
@@ -492,7 +469,7 @@ class RowShapingTest extends ShapingFixture {
             set: [{resource: {a: {b: c}}}]                | a.b: c
             """)
     void aMistakeIsReportedWithItsLine(String entry, String message) {
-        assertThatThrownBy(() -> config("admin.port: 1\nnormalisation:\n  " + entry + "\n"))
+        assertThatThrownBy(() -> config("node.id: n1\nnormalisation:\n  " + entry + "\n"))
                 .hasMessageContainingAll("openwit.yaml:3: ", message);
     }
 }

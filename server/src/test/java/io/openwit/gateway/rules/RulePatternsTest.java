@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The regular expressions of rules, from the configuration to the batches of a gateway.
-class RulePatternsTest extends ShapingFixture {
+class RulePatternsTest extends CheckedShapingFixture {
     @ParameterizedTest
     @CsvSource(delimiter = ';', quoteCharacter = '~', textBlock = """
             not regexp_matches(body, 'ERROR|Error|[Ee]xception') ; unhandled exception in pay ; paid
@@ -75,6 +75,28 @@ class RulePatternsTest extends ShapingFixture {
         }
         for (String replacement : List.of("\\\\1/{id}", "$", "$5", "$other")) {
             assertThat(warnings(yaml, replacement)).as(replacement).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = ';', quoteCharacter = '~',
+            textBlock = """
+                    normalisation.discard: [{signal: logs, where: "not regexp_matches(body, '%s') or false"}]
+                    normalisation.set: [{signal: logs, where: "regexp_matches(body, '%s')", attributes: {a: b}}]
+                    normalisation.set: [{signal: logs, attributes: {a: {sql: "regexp_extract(body, '%s')"}}}]
+                    derive.spans: {by: ["regexp_extract(name, '%s')"]}
+                    outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.drop_traces.logs: "regexp_matches(body, '%s')"}]
+                    normalisation.parse: [{pattern: '%s(?P<a>b)'}]
+                    normalisation.redact.patterns.own: '%s'
+                    derive.counts: [{name: n, signal: logs, where: "regexp_matches(body, '%s')"}]
+                    outputs: [{name: a, otlp.endpoint: 'http://127.0.0.1:1', select.where.logs: "regexp_matches(body, '%s')"}]
+                    """)
+    void aCostlyPatternGetsAWarning(String yaml) throws Exception {
+        for (String pattern : List.of("word.{1,500}7", "^.*a[^b]{300}", "^.{1,500}7", "[0-9a-f]{64}.*a+",
+                "^[^|]{1,500}word", "^a,[*+].{1,500}7", "^.{1,500}7|[a]")) {
+            assertThat(CrossKeyChecks.warnings(config(yaml.formatted(pattern)), Instant.EPOCH))
+                    .filteredOn(warning -> warning.contains("costly") && warning.contains(pattern))
+                    .hasSize(pattern.startsWith("word") || pattern.startsWith("^.*") || pattern.endsWith("]") ? 1 : 0);
         }
     }
 

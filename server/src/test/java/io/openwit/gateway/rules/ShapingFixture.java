@@ -4,25 +4,22 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.logs.v1.ResourceLogs;
 import io.openwit.columnar.OpenedRows;
-import io.openwit.config.check.CrossKeyChecks;
 import io.openwit.gateway.FakeRejects;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.keys.Config;
+import io.openwit.keys.NodeSettings;
+import io.openwit.keys.TestConfig;
 import io.openwit.model.Batch;
 import io.openwit.model.Outcome;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.source.SourceFixture;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.io.TempDir;
 
 /// A gateway with the rules of a configuration, and logs to send to it.
 abstract class ShapingFixture {
@@ -31,9 +28,6 @@ abstract class ShapingFixture {
 
     final FakeRejects letters = new FakeRejects();
     SourceFixture source = new SourceFixture(letters);
-
-    @TempDir
-    private Path directory;
 
     @AfterEach
     void close() {
@@ -44,8 +38,12 @@ abstract class ShapingFixture {
     Config config(String yaml) throws Exception {
         boolean lacksKey = yaml.contains("hash:") && !yaml.contains("hash_key_file");
         List<String> sets = lacksKey ? List.of("normalisation.hash_algorithm=plain_sha256") : List.of();
-        Path file = Files.writeString(directory.resolve("openwit.yaml"), yaml);
-        return CrossKeyChecks.read(Optional.of(file), sets, Optional.empty(), _ -> null);
+        return read(yaml, sets);
+    }
+
+    /// Checks each key alone.
+    Config read(String yaml, List<String> sets) throws Exception {
+        return TestConfig.ofYaml(yaml, sets, NodeSettings.SECTION, RowRuleSettings.LIMITS, RowRuleSettings.SECTION);
     }
 
     void use(Signal signal, String normalisation, String... otherKeys) throws Exception {

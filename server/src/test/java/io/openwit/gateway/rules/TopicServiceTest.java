@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The service that an entry of `ingestion.kafka.topics` gives to rows without one.
-class TopicServiceTest extends ShapingFixture {
+class TopicServiceTest extends CheckedShapingFixture {
     private static final String TEXT = "{pattern: '{service}', format: text}";
 
     /// Reads one record of the topic `cart`.

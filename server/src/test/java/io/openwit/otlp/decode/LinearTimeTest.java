@@ -11,17 +11,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.logs.v1.LogRecord;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
-import io.openwit.config.check.CrossKeyChecks;
 import io.openwit.encoding.ByteSink;
 import io.openwit.encoding.MalformedRequestException;
-import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.loglines.NdjsonTranscoder;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.otlp.answer.RequestRowOutcomes;
 import io.openwit.otlp.json.OtlpJsonTranscoder;
+import io.openwit.rules.AttributeNormalisation;
+import io.openwit.rules.AttributeNormalisation.KeyCase;
+import io.openwit.rules.RedactionRules;
 import io.openwit.rules.RowContentLimits;
 import io.openwit.rules.RowRules;
+import io.openwit.rules.redact.SensitiveKind;
 import io.openwit.testing.BadInputCase;
 import io.openwit.testing.Effort;
 import java.io.ByteArrayOutputStream;
@@ -29,7 +31,9 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -313,10 +317,10 @@ class LinearTimeTest {
     @ParameterizedTest
     @ValueSource(strings = {"\\", "\\\"", "\""})
     void aWrappedLineWithAnAddressAndManyBackslashesOrQuotes(String unit) throws Exception {
-        List<String> keys = List.of("normalisation.drop=[user.card]", "normalisation.nested=true",
-                "normalisation.redact.find=[email]");
-        RowRules rules = RowRulesReader.book(CrossKeyChecks.read(Optional.empty(), keys, Optional.empty(), _ -> null))
-                .of(TenantId.DEFAULT, Signal.LOGS).forLines();
+        AttributeNormalisation hiding =
+                new AttributeNormalisation(List.of("user.card"), List.of(), Map.of(), KeyCase.KEEP, true)
+                        .with(Optional.empty(), RedactionRules.of(Set.of(SensitiveKind.EMAIL)));
+        RowRules rules = new RowRules(Optional.empty(), false, hiding).forLines();
 
         assertLinear(count -> {
             String line = "{\"message\":" + quoted("ann@example.com " + unit.repeat(count / 8) + " end") + '}';
