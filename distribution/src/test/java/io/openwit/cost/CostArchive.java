@@ -3,56 +3,25 @@ package io.openwit.cost;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
-import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.admin.AdminPageJson;
-import io.openwit.archive.ArchiveConfig;
-import io.openwit.archive.ArchiveWriter;
-import io.openwit.disk.FileSystemDisk;
-import io.openwit.handoff.FollowedWal;
-import io.openwit.model.Signal;
 import io.openwit.nodes.Ended;
-import io.openwit.otlp.decode.Reading;
-import io.openwit.telemetry.Telemetry;
-import io.openwit.testing.TestClocks;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// A real archive for `openwit cost`. Its clock begins with a minute, and each request takes three seconds.
-final class CostArchive implements AutoCloseable {
-    final TestClocks clocks = new TestClocks(
-            Instant.now().minusSeconds(3_600).truncatedTo(ChronoUnit.MINUTES).toEpochMilli() * 1_000_000);
-
+/// An archive on which `openwit cost` runs.
+final class CostArchive extends ArchivedRequests {
     private final Path data;
-    private final FollowedWal wal;
-    private final ArchiveWriter archive;
 
     CostArchive(Path data, Random random) throws IOException {
+        super(data, random);
         this.data = data;
-        wal = new FollowedWal(data, clocks);
-        archive = new ArchiveWriter(
-                ArchiveConfig.at(data.resolve("archive"), 1 << 30), wal.follower(ArchiveWriter.NAME, true),
-                new FileSystemDisk(), clocks, random, new Telemetry(clocks, OpenTelemetry.noop()));
-    }
-
-    /// The archive joins the requests if they are small.
-    void append(Signal signal, MessageLite... requests) throws Exception {
-        for (MessageLite request : requests) {
-            wal.append(new Reading(signal).read(request).seal());
-        }
-        for (int round = 0; round < 3; round++) {
-            archive.step();
-            clocks.advanceMillis(1_000);
-        }
     }
 
     /// Writes a configuration whose output `vendor` has this `select`.
@@ -85,11 +54,5 @@ final class CostArchive implements AutoCloseable {
         Stream.of(select, suggestion).flatMap(Pattern.compile("\n(?=\\w)")::splitAsStream)
                 .filter(key -> !key.isEmpty()).forEach(key -> keys.put(key.substring(0, key.indexOf(':')), key));
         return String.join("\n", keys.values());
-    }
-
-    @Override
-    public void close() throws IOException {
-        archive.close();
-        wal.close();
     }
 }

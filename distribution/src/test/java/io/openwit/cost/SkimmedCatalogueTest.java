@@ -41,7 +41,7 @@ class SkimmedCatalogueTest {
 
     @BeforeEach
     void archiveJoinedBatches() throws Exception {
-        try (CostArchive written = new CostArchive(data, random)) {
+        try (ArchivedRequests written = new ArchivedRequests(data, random)) {
             for (int join = 0; join < 30; join++) {
                 written.append(Signal.LOGS, Stream.generate(this::logs).limit(30).toArray(MessageLite[]::new));
                 written.append(Signal.TRACES, OtlpRequests.traces(OtlpRequests.span().setName("span " + join).build()));

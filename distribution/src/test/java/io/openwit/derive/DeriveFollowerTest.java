@@ -17,6 +17,7 @@ import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.openwit.columnar.OpenedRows;
@@ -28,7 +29,7 @@ import io.openwit.model.Batch;
 import io.openwit.model.Outcome;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
-import io.openwit.nodes.Otlp;
+import io.openwit.otlp.decode.OtlpRequests;
 import io.openwit.otlp.decode.Reading;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.telemetry.Alarm;
@@ -261,7 +262,11 @@ class DeriveFollowerTest {
                 - {name: points, signal: metrics}
                 """);
         append("shop", List.of(span("a", 100), span("b", 101), span("c", 102)));
-        wal.append(new Reading(Signal.METRICS).read(Otlp.metrics("shop", 0, 3)).seal());
+        Metric.Builder depth = Metric.newBuilder().setName("depth");
+        for (int n = 0; n < 3; n++) {
+            depth.getGaugeBuilder().addDataPointsBuilder().setTimeUnixNano(Reading.ARRIVAL + n).setAsInt(n);
+        }
+        wal.append(new Reading(Signal.METRICS).read(OtlpRequests.metrics(depth.build())).seal());
         nextPoints();
 
         assertThat(nextPoints()).extracting("name", "attributes", "value_int")

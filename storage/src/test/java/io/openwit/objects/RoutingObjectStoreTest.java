@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.handoff.CutProxy;
-import io.openwit.storage.RunningStorage;
+import io.openwit.process.SystemClocks;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.testing.Effort;
 import java.io.IOException;
@@ -240,7 +240,7 @@ class RoutingObjectStoreTest {
     }
 
     private static ObjectStore open(BucketConfig config) {
-        return new RoutingObjectStore(config, new Telemetry(RunningStorage.CLOCKS, OpenTelemetry.noop()).metrics());
+        return new RoutingObjectStore(config, new Telemetry(new SystemClocks(), OpenTelemetry.noop()).metrics());
     }
 
     private static Map<ObjectUrl, Long> sizes(ObjectStore store, ObjectUrl directory) throws IOException {

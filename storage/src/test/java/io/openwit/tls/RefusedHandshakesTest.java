@@ -10,9 +10,9 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.pkitesting.CertificateBuilder.KeyUsage;
 import io.netty.pkitesting.X509Bundle;
 import io.opentelemetry.api.OpenTelemetry;
+import io.openwit.process.SystemClocks;
 import io.openwit.source.SourceFixture;
 import io.openwit.source.http.OtlpHttpServer;
-import io.openwit.storage.RunningStorage;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.testing.Effort;
 import io.openwit.testing.ManualClocks;
@@ -63,7 +63,7 @@ class RefusedHandshakesTest {
     @BeforeEach
     void open() throws Exception {
         authority = new Authority(directory, "root");
-        ServerTls tls = new NodeCertificates(RunningStorage.CLOCKS, telemetry)
+        ServerTls tls = new NodeCertificates(new SystemClocks(), telemetry)
                 .server(authority.sign("door").trusting(authority), ClientCertificates.DEMANDED);
         InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         grpc = NettyServerBuilder.forAddress(any, tls.forGrpc("grpc", telemetry.audit())).build().start();

@@ -2,7 +2,6 @@ package io.openwit.handoff.resend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.cli.bench.BenchBatches;
 import io.openwit.columnar.read.SealedBatchDecoder;
 import io.openwit.encoding.ByteSink;
 import io.openwit.handoff.BatchToResend;
@@ -13,6 +12,7 @@ import io.openwit.model.MalformedBatchException;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.otlp.generate.GeneratedBatches;
 import io.openwit.otlp.write.OtlpWriter;
 import io.openwit.rules.AttributeNormalisation;
 import io.openwit.rules.AttributeNormalisation.KeyCase;
@@ -33,7 +33,7 @@ class HidingResenderTest {
     @ParameterizedTest
     @EnumSource
     void rowsWithoutAHiddenValueStayAsTheyAreAndInTheirOrder(Signal signal) throws Exception {
-        Batch stored = BenchBatches.ofRequests(signal, 10, 500);
+        Batch stored = GeneratedBatches.ofRequests(signal, 10, 500);
         BatchToResend batch = new BatchToResend(new BatchId(new NodeId("n1"), 1, 1, 1), Optional.empty(),
                 TenantId.DEFAULT, signal, stored.header().rows(), stored.rows());
 

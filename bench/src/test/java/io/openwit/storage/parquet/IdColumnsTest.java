@@ -5,9 +5,9 @@ import static io.openwit.storage.parquet.WrittenRows.read;
 import static io.openwit.storage.parquet.WrittenRows.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.cli.bench.BenchBatches;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
+import io.openwit.otlp.generate.GeneratedBatches;
 import io.openwit.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Readers look for an id in the dictionary first, which is much faster than reading the id of each row.
 class IdColumnsTest {
-    private static final Batch SPANS = BenchBatches.ofRequests(Signal.TRACES, 5, 1_000);
+    private static final Batch SPANS = GeneratedBatches.ofRequests(Signal.TRACES, 5, 1_000);
 
     @TempDir
     Path dir;

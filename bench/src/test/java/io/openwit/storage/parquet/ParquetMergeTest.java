@@ -8,10 +8,10 @@ import static io.openwit.storage.parquet.WrittenRows.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.cli.bench.BenchBatches;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.model.Batch;
 import io.openwit.model.Signal;
+import io.openwit.otlp.generate.GeneratedBatches;
 import io.openwit.testing.Effort;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -101,7 +101,7 @@ class ParquetMergeTest {
     @ParameterizedTest
     @MethodSource("someSignals")
     void largeRowGroupsAreCopied(Signal signal) throws Exception {
-        Batch large = BenchBatches.ofRequests(signal, 4, LARGE / 4);
+        Batch large = GeneratedBatches.ofRequests(signal, 4, LARGE / 4);
         List<Batch> small = List.of(drawn(signal, 1, 20));
         Path first = write(dir.resolve("1.parquet"), signal, small, List.of(large), small);
         Path second = write(dir.resolve("2.parquet"), signal, small, List.of(large, large));
@@ -157,7 +157,7 @@ class ParquetMergeTest {
     @Test
     void aDamagedPageOfALargeRowGroupIsNotCopied() throws Exception {
         Path file = write(
-                dir.resolve("1.parquet"), Signal.LOGS, List.of(BenchBatches.ofRequests(Signal.LOGS, 4, LARGE / 4)));
+                dir.resolve("1.parquet"), Signal.LOGS, List.of(GeneratedBatches.ofRequests(Signal.LOGS, 4, LARGE / 4)));
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;
         Files.write(file, bytes);

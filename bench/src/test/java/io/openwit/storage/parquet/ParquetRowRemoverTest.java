@@ -3,11 +3,11 @@ package io.openwit.storage.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.cli.bench.BenchBatches;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
+import io.openwit.otlp.generate.GeneratedBatches;
 import io.openwit.storage.sql.ForeignFileRowRemover;
 import io.openwit.testing.Effort;
 import java.nio.file.Files;
@@ -113,7 +113,7 @@ class ParquetRowRemoverTest {
 
     @Test
     void largeRowGroupWithTextsOutsideOfDictionariesLosesOnlyTheChosenRows() throws Exception {
-        Batch large = BenchBatches.ofRequests(Signal.TRACES, 4, 3_000);
+        Batch large = GeneratedBatches.ofRequests(Signal.TRACES, 4, 3_000);
         Path source = write(Signal.TRACES, List.of(List.of(large, large, large)));
         Path target = dir.resolve("target.parquet");
 

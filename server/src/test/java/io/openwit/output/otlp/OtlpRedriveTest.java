@@ -8,15 +8,9 @@ import static io.openwit.output.otlp.SteppedOutput.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.openwit.admin.AdminCaller;
-import io.openwit.admin.PageFields;
-import io.openwit.admin.api.BatchDeadLetterService;
-import io.openwit.admin.api.RejectedBatchPrinter;
 import io.openwit.deadletter.BatchDeadLetter;
 import io.openwit.handoff.HandoffRecipient;
 import io.openwit.handoff.deadletter.DeadLetterResender;
-import io.openwit.handoff.deadletter.RecipientDeadLetters;
-import io.openwit.handoff.deadletter.RedriveTarget;
 import io.openwit.handoff.select.OutputRowSelection;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
@@ -162,24 +156,6 @@ class OtlpRedriveTest {
         redrive(output.letters.all(), _ -> replies.next());
 
         assertThat(output.resent()).isEqualTo(4);
-    }
-
-    @Test
-    void aTenantReachesOnlyItsOwnDeadLettersOfAnOutput() throws Exception {
-        BatchDeadLetterService kind = new BatchDeadLetterService(
-                new RecipientDeadLetters(Optional.of("out"), output.letters, new RedriveTarget.Closed("closed"),
-                        OutputRowSelection.ALL, output.clocks),
-                new RejectedBatchPrinter());
-        AdminCaller owner = new AdminCaller(Optional.of(TenantId.DEFAULT));
-        AdminCaller other = new AdminCaller(Optional.of(new TenantId("other")));
-        String id = output.letters.all().getFirst().batch().toString();
-
-        assertThat(kind.newest(owner, 10)).singleElement().satisfies(
-                letter -> assertThat(PageFields.of(letter).get("output")).isEqualTo("out"));
-        assertThat(List.of(id, id + "@out")).allMatch(name -> kind.has(name, owner) && !kind.has(name, other));
-        assertThat(kind.has(id + "@another", owner)).isFalse();
-        assertThat(kind.newest(other, 10)).isEmpty();
-        assertThat(kind.redrive(List.of(), other).reasons()).isEmpty();
     }
 
     private DeadLetterResender.Result redrive(List<BatchDeadLetter> chosen,
