@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Maps;
-import io.openwit.handoff.CutProxy;
-import io.openwit.handoff.CutProxy.Direction;
+import io.openwit.net.CutProxy;
+import io.openwit.net.CutProxy.Direction;
 import io.openwit.nodes.ClusterEvents.Event;
 import io.openwit.nodes.ProcessFaults.Fault;
 import io.openwit.testing.Effort;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.disk.FileSystemDisk;
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectUploadBody;
 import io.openwit.objects.ObjectUrl;

@@ -11,7 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
-import io.openwit.handoff.CutProxy.Direction;
+import io.openwit.net.CutProxy.Direction;
 import io.openwit.objects.SharedS3;
 import io.openwit.source.kafka.KafkaBroker;
 import io.openwit.testing.Effort;

@@ -10,7 +10,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.openwit.cli.load.LoadOptions;
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.objects.ObjectUploadBody;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.output.otlp.FakeBackend;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.SharedS3;
 import io.openwit.postgres.SharedPostgres;

@@ -1,6 +1,6 @@
 package io.openwit.nodes;
 
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.testing.Command;
 import io.openwit.testing.Needs;
 import java.io.IOException;

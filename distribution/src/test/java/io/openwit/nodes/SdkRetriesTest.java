@@ -3,7 +3,7 @@ package io.openwit.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.testing.Effort;
 import io.openwit.testing.Guarantee;
 import java.io.IOException;

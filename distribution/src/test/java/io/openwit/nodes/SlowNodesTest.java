@@ -4,8 +4,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.openwit.handoff.CutProxy;
-import io.openwit.handoff.CutProxy.Direction;
+import io.openwit.net.CutProxy;
+import io.openwit.net.CutProxy.Direction;
 import io.openwit.nodes.KafkaLoad.Balance;
 import io.openwit.nodes.ProcessFaults.Fault;
 import io.openwit.testing.Effort;

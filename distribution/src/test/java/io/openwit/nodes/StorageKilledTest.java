@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.handoff.BatchToResend;
-import io.openwit.handoff.CutProxy;
-import io.openwit.handoff.CutProxy.Direction;
 import io.openwit.handoff.FlightEndpoint;
 import io.openwit.handoff.HandoffConfig;
 import io.openwit.handoff.Resender;
@@ -16,6 +14,8 @@ import io.openwit.handoff.flight.FlightResender;
 import io.openwit.model.BatchId;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.net.CutProxy;
+import io.openwit.net.CutProxy.Direction;
 import io.openwit.storage.RunningStorage;
 import io.openwit.testing.Effort;
 import java.nio.ByteBuffer;

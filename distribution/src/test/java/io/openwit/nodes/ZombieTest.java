@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.cli.load.LoadOptions;
-import io.openwit.handoff.CutProxy;
 import io.openwit.ingest.ReplacedProcessGuard;
+import io.openwit.net.CutProxy;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.StorageSetup;
 import io.openwit.testing.Effort;

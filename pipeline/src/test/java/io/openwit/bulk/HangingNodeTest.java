@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.handoff.CutProxy;
 import io.openwit.keys.HostPort;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchHeader;
@@ -18,6 +17,7 @@ import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.net.CutProxy;
 import io.openwit.stepper.Backoff;
 import io.openwit.telemetry.Telemetry;
 import java.nio.ByteBuffer;

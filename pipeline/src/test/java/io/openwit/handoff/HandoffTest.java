@@ -21,6 +21,7 @@ import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.net.CutProxy;
 import io.openwit.net.MockProxy;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.testing.Effort;

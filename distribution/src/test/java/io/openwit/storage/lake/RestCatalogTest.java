@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.catchIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.handoff.CutProxy;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
+import io.openwit.net.CutProxy;
 import io.openwit.nodes.Ended;
 import io.openwit.nodes.NodeInJvm;
 import io.openwit.nodes.Shape;

@@ -2,7 +2,7 @@ package io.openwit.source.kafka;
 
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.net.FreePort;
 import io.openwit.source.kafka.broker.KafkaBrokerProcess;
 import io.openwit.testing.Command;

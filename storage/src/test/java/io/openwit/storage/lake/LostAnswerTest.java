@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.openwit.handoff.CutProxy;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
+import io.openwit.net.CutProxy;
 import io.openwit.postgres.MetadataDatabase;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.SealedLogs;

@@ -1,4 +1,4 @@
-package io.openwit.handoff;
+package io.openwit.net;
 
 import io.openwit.testing.ReservedPorts;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.opentelemetry.api.OpenTelemetry;
-import io.openwit.handoff.CutProxy;
+import io.openwit.net.CutProxy;
 import io.openwit.process.SystemClocks;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.testing.Effort;
