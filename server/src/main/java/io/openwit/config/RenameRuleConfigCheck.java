@@ -31,8 +31,9 @@ final class RenameRuleConfigCheck {
                 }
             }
             // `rename: {Password: password}` beside `drop: [password]` is needless, but does what the operator wants.
-            RowRulesReader.matching(old, config.get(RowRuleSettings.DROP), false).ifPresent(drop -> errors.add(place(config, old)
-                    + " has no effect, because normalisation.drop has " + drop + ": remove one of the two"));
+            RowRulesReader.matching(old, config.get(RowRuleSettings.DROP), false)
+                    .ifPresent(drop -> errors.add(place(config, old) + " has no effect, because normalisation.drop has "
+                            + drop + ": remove one of the two"));
         });
         return errors;
     }

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag(Effort.WIDE)
-final class OtlpGeneratorTest {
+public final class OtlpGeneratorTest {
     private static final long START = 1_790_000_000_123_456_789L;
     private static final long NANOS_PER_ROW = 1_000;
     private static final int ROWS = 1_000;
