@@ -3,8 +3,8 @@ package io.openwit.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.openwit.cli.load.LoadRequestTemplate;
 import io.openwit.otlp.generate.LoadRequestFormat;
-import io.openwit.otlp.generate.LoadRequestTemplate;
 import io.openwit.testing.Effort;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package io.openwit.cli.bench;
 
+import io.openwit.cli.load.LoadRequestTemplate;
 import io.openwit.columnar.BatchSealer;
 import io.openwit.columnar.OpenBatchColumns;
 import io.openwit.columnar.OpenBatchProvider;
@@ -15,7 +16,6 @@ import io.openwit.model.TenantId;
 import io.openwit.otlp.answer.RequestRowOutcomes;
 import io.openwit.otlp.decode.OtlpReader;
 import io.openwit.otlp.generate.LoadRequestFormat;
-import io.openwit.otlp.generate.LoadRequestTemplate;
 import io.openwit.otlp.generate.OtlpGenerator;
 import io.openwit.rules.RequestArrival;
 import io.openwit.rules.RequestContext;

@@ -2,10 +2,10 @@ package io.openwit.cli.bench;
 
 import io.openwit.cli.demo.DiscardingFlightServer;
 import io.openwit.cli.load.LoadOptions.Protocol;
+import io.openwit.cli.load.LoadRequestTemplate;
 import io.openwit.model.FailureText;
 import io.openwit.model.Signal;
 import io.openwit.otlp.generate.LoadRequestFormat;
-import io.openwit.otlp.generate.LoadRequestTemplate;
 import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.net.URI;

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 
 /// Writes requests of remote write as Prometheus does: target after target, and one sample for each series.
-final class RemoteWriteRequestWriter {
+public final class RemoteWriteRequestWriter {
     private static final int SERIES_PER_TARGET = 500;
     private static final int SERIES_PER_METRIC = 10;
     private static final int MAX_BYTES = 1 << 20;
@@ -19,7 +19,7 @@ final class RemoteWriteRequestWriter {
 
     /// 1.0 is `series = 1 { labels = 1, samples = 2 { value = 1, time = 2 } }`. 2.0 is `symbols = 4, series = 5
     /// { references = 1, samples = 2, metadata = 5 { type = 1 } }`.
-    static byte[] encode(LoadRequestFormat format, int firstSeries, Instant time) {
+    public static byte[] encode(LoadRequestFormat format, int firstSeries, Instant time) {
         boolean hasSymbols = format == LoadRequestFormat.REMOTE_WRITE_2;
         SequencedMap<String, Integer> symbols = new LinkedHashMap<>(hasSymbols ? Map.of("", 0) : Map.of());
         ReverseProtobufWriter out = new ReverseProtobufWriter(MAX_BYTES);
@@ -50,6 +50,13 @@ final class RemoteWriteRequestWriter {
     }
 
     /// Ten names with their values, sorted by name.
+    /// The bytes in which a request has the time of a sample.
+    public static byte[] encodeTime(Instant time) {
+        ReverseProtobufWriter millis = new ReverseProtobufWriter(Long.BYTES);
+        millis.varint(time.toEpochMilli());
+        return millis.copy();
+    }
+
     private static List<String> labels(int series) {
         int target = series / SERIES_PER_TARGET;
         int metric = series % SERIES_PER_TARGET / SERIES_PER_METRIC;

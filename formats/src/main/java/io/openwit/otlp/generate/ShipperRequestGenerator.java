@@ -17,14 +17,14 @@ import java.util.Arrays;
 
 /// Writes the log records of [OtlpGenerator] in the formats of log shippers. Loki gets the resource as labels, and the
 /// other fields as structured metadata. A JSON line or a document of bulk has all fields, with those of its resource.
-final class ShipperRequestGenerator {
+public final class ShipperRequestGenerator {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_BYTES = 4 << 20;
     private static final String RECORDS = "/scopeLogs/0/logRecords";
 
     private ShipperRequestGenerator() {}
 
-    static byte[] encode(LoadRequestFormat format, int firstRow, Instant start, String run) throws IOException {
+    public static byte[] encode(LoadRequestFormat format, int firstRow, Instant start, String run) throws IOException {
         OtlpGenerator otlp = new OtlpGenerator(run, 1, start.toEpochMilli() * 1_000_000, 10_000);
         otlp.write(Signal.LOGS, firstRow, format.rowsPerRequest());
         byte[] padded = Arrays.copyOfRange(otlp.array(), otlp.offset(), otlp.array().length + ByteSink.SLACK_BYTES);

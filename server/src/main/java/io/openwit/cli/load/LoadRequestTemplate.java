@@ -1,7 +1,10 @@
-package io.openwit.otlp.generate;
+package io.openwit.cli.load;
 
-import static io.openwit.otlp.generate.GeneratedTexts.utf8;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.openwit.otlp.generate.LoadRequestFormat;
+import io.openwit.otlp.generate.RemoteWriteRequestWriter;
+import io.openwit.otlp.generate.ShipperRequestGenerator;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -49,8 +52,8 @@ public final class LoadRequestTemplate {
     }
 
     private byte[] stamp(int serial) {
-        ReverseProtobufWriter millis = new ReverseProtobufWriter(Long.BYTES);
-        millis.varint(start.toEpochMilli() + serial);
-        return format.hasSamples() ? millis.copy() : utf8(Long.toString(FIRST_RUN + serial));
+        return format.hasSamples()
+                ? RemoteWriteRequestWriter.encodeTime(start.plusMillis(serial))
+                : Long.toString(FIRST_RUN + serial).getBytes(UTF_8);
     }
 }
