@@ -793,7 +793,7 @@ class DeriveFollowerTest {
         disk.createDirectories(FILE.getParent());
         disk.replace(FILE,
                 ByteBuffer.wrap(
-                        Files.readAllBytes(Path.of("distribution/src/test/resources/golden/derived-series.v2.txt"))));
+                        Files.readAllBytes(Path.of("server/src/test/resources/golden/derived-series.v2.txt"))));
         clocks.advanceMillis((started - Reading.ARRIVAL) / 1_000_000 + minutesOld * 60_000L);
         tenant = TenantId.DEFAULT;
         start("spans: {}");
@@ -813,7 +813,7 @@ class DeriveFollowerTest {
         disk.createDirectories(FILE.getParent());
         disk.replace(FILE,
                 ByteBuffer.wrap(
-                        Files.readAllBytes(Path.of("distribution/src/test/resources/golden/derived-series.v4.txt"))));
+                        Files.readAllBytes(Path.of("server/src/test/resources/golden/derived-series.v4.txt"))));
         clocks.advanceMillis(3 * INTERVAL_MILLIS);
         start("temporality: delta\ncounts: [{name: all, signal: traces}]");
 
