@@ -238,7 +238,7 @@ public final class StorageNode implements AutoCloseable {
     ///
     /// @param threads run their streams. A stream blocks its thread while there is no room. Threads without other work
     ///     keep the batches from waiting behind requests
-    public void startInside(Executor threads) throws IOException {
+    void startInside(Executor threads) throws IOException {
         servers.startInside(threads);
     }
 

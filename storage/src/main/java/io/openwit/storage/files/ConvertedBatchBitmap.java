@@ -85,7 +85,7 @@ public final class ConvertedBatchBitmap {
     }
 
     /// The file that exists if every converted batch has its bit.
-    public static Path completeMark(StorageLayout layout) {
+    static Path completeMark(StorageLayout layout) {
         return layout.known().resolve(COMPLETE);
     }
 

@@ -19,12 +19,12 @@ public record ExpectedFileMarkers(Disk disk, Path root) {
     private static final String SUFFIX = ".mark";
 
     /// The directory with the marks of a directory of storage.
-    public Path mirror(Path directory) {
+    Path mirror(Path directory) {
         return root.resolve("expected").resolve(root.relativize(directory));
     }
 
     /// The name of the file that a mark stands for; any other name is returned as it is.
-    public static String fileName(String mark) {
+    static String fileName(String mark) {
         return mark.endsWith(SUFFIX) ? mark.substring(0, mark.length() - SUFFIX.length()) : mark;
     }
 

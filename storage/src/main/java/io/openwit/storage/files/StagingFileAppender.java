@@ -91,7 +91,7 @@ public final class StagingFileAppender implements AutoCloseable {
     /// Verifies every checksum in a copy of a staging file. A torn end is no damage.
     ///
     /// @throws DamagedFileException names the original
-    public static void verify(Disk disk, Path original, Path copy) throws IOException {
+    static void verify(Disk disk, Path original, Path copy) throws IOException {
         if (StagingFileScanner.of(disk, copy).lacksRows()) {
             throw new DamagedFileException(original + " is damaged: acknowledged batches do not match their checksums");
         }

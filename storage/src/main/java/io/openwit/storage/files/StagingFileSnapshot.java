@@ -21,7 +21,7 @@ public record StagingFileSnapshot(
         return String.format("%010d", number);
     }
 
-    public static boolean isFileName(String name) {
+    static boolean isFileName(String name) {
         return name.matches("[0-9]{10}\\" + SUFFIX);
     }
 

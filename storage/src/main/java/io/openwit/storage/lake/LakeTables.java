@@ -93,7 +93,7 @@ public final class LakeTables implements Closeable {
     ///
     /// @return the answer of a REST catalog that refuses this node
     /// @throws IOException the catalog is away
-    public Optional<String> findRefusal() throws IOException {
+    Optional<String> findRefusal() throws IOException {
         return checked(() -> {
             try {
                 var _ = ((SupportsNamespaces) catalog()).namespaceExists(Namespace.of(config.namespace()));
