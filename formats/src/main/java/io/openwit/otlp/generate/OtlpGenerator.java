@@ -12,7 +12,7 @@ import io.openwit.model.Signal;
 ///
 /// Rows repeat one another about as much as captured telemetry does. `CapturedTelemetryTest` measures how much that is.
 public final class OtlpGenerator {
-    static final int SPANS_PER_ERROR = 32;
+    public static final int SPANS_PER_ERROR = 32;
 
     private static final int MAX_RESOURCES_PER_REQUEST = 4;
     private static final int ROWS_PER_RESOURCE = 50;
@@ -43,7 +43,7 @@ public final class OtlpGenerator {
         this(runId, seed, startNanos, nanosPerRow, SPANS_PER_ERROR);
     }
 
-    OtlpGenerator(String runId, long seed, long startNanos, long nanosPerRow, int spansPerError) {
+    public OtlpGenerator(String runId, long seed, long startNanos, long nanosPerRow, int spansPerError) {
         long seedOfRun = seed ^ (long) runId.hashCode() << 32;
         random = new RowRandom(seedOfRun);
         byte[] run = GeneratedAttributeWriter.prepared("load.run", runId);
