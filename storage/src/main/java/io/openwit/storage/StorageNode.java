@@ -20,6 +20,7 @@ import io.openwit.storage.config.StorageSettings;
 import io.openwit.storage.files.StorageOnDisk;
 import io.openwit.storage.files.TenantStorageFiles;
 import io.openwit.storage.lake.Lake;
+import io.openwit.storage.lake.repair.LakeRepair;
 import io.openwit.storage.lake.scan.LakeCache;
 import io.openwit.storage.maintenance.ConversionTarget;
 import io.openwit.storage.maintenance.LocalParquetConversion;
@@ -86,7 +87,7 @@ public final class StorageNode implements AutoCloseable {
     private record LakeParts(
             LakeQueryInputFinder reader, StagedBatchPublisher publisher, LakeLedgerWatch watch,
             StoragePeerAnnouncer announcer,
-            LakeImport importer) {
+            LakeImport importer, LakeRepair repair) {
         static LakeParts open(
                 StorageOnDisk store, Lake lake, StagedRowCopies copies, Stepper housekeeper, RandomGenerator random,
                 Executor threads)
@@ -97,7 +98,9 @@ public final class StorageNode implements AutoCloseable {
             store.known.publishTo(watch);
             LakeImportRoundLimits limits = LakeImportRoundLimits.ofHeap(Runtime.getRuntime().maxMemory());
             return new LakeParts(reader, publisher, watch, new StoragePeerAnnouncer(store, lake, random, threads),
-                    new LakeImport(store, lake, publisher, limits, random, housekeeper));
+                    new LakeImport(store, lake, publisher, limits, random, housekeeper),
+                    new LakeRepair(lake, new ForeignParquetBatchIdReader(store.layout.temporary()), threads,
+                            store.clocks));
         }
     }
 
@@ -235,7 +238,7 @@ public final class StorageNode implements AutoCloseable {
     ///
     /// @param threads run their streams. A stream blocks its thread while there is no room. Threads without other work
     ///     keep the batches from waiting behind requests
-    public void startInside(Executor threads) throws IOException {
+    void startInside(Executor threads) throws IOException {
         servers.startInside(threads);
     }
 
@@ -279,9 +282,12 @@ public final class StorageNode implements AutoCloseable {
         return inLake.map(LakeParts::watch);
     }
 
-    /// For a repair of the lake.
-    public ForeignParquetBatchIdReader foreignBatches() {
-        return new ForeignParquetBatchIdReader(store.layout.temporary());
+    /// Runs a [LakeRepair]. Only for a storage with a lake.
+    public LakeRepair.Result repairLake() throws IOException {
+        LakeParts parts = inLake.orElseThrow();
+        // This node may not have noticed the restore yet.
+        parts.watch.round();
+        return parts.repair.run();
     }
 
     public boolean hasLake() {
@@ -317,12 +323,18 @@ public final class StorageNode implements AutoCloseable {
         lakeImport().ifPresent(importer -> importer.setErasures(erased));
     }
 
-    public TenantStorageFiles.Size sizeOf(TenantId tenant) throws IOException {
-        return new TenantStorageFiles(store, tenant).size();
+    /// What this disk has of a tenant, for the operator; empty if it has nothing.
+    public Optional<String> describe(TenantId tenant) throws IOException {
+        TenantStorageFiles.Size size = new TenantStorageFiles(store, tenant).size();
+        return size.files() + size.stagedRows() == 0
+                ? Optional.empty()
+                : Optional.of("Parquet files: " + size.files() + ", bytes: " + size.bytes()
+                        + ", rows that are not yet Parquet: " + size.stagedRows());
     }
 
     public StorageErasure erasureOf(TenantId tenant) {
-        return new StorageErasure(new TenantStorageFiles(store, tenant), stagingWriterMailbox, housekeeper);
+        return new StorageErasure(new TenantStorageFiles(store, tenant), stagingWriterMailbox, housekeeper,
+                lakeCache());
     }
 
     /// The files in quarantine that may have rows of any tenant.

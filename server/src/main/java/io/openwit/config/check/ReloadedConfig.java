@@ -6,6 +6,7 @@ import io.openwit.config.check.TruncatedConfigCheck.Content;
 import io.openwit.derive.DeriveSettings;
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.RowRuleSupplier;
+import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.handoff.HandoffSettings;
 import io.openwit.keys.Config;
 import io.openwit.keys.NodeSettings;
@@ -102,7 +103,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
         if (rules.hasRulesOf(before.rules)) {
             rules = before.rules;
         } else {
-            RowRulesReader.warnings(changed).forEach(LOG::warning);
+            RowRulesCheck.warnings(changed).forEach(LOG::warning);
         }
         inForce = new InForce(content, config, rules);
         SortedSet<String> others = config.differences(changed);
