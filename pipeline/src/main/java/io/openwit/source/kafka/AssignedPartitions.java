@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// during a pause are dropped and read again.
 final class AssignedPartitions {
     /// Operators know the warning of this class under the name of [StartOffsetChooser].
-    private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
+    private static final Logger LOG = Logger.getLogger(AssignedPartitions.class.getName());
 
     private static final Duration UNREADABLE_PAUSE = Duration.ofSeconds(1);
 

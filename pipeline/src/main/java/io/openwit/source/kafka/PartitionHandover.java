@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Gives partitions up, in a rebalance or at a stop: waits for their records in flight, and commits them. So their next
 /// reader has nothing to ask the ingest nodes. Owned by the thread that polls Kafka.
 final class PartitionHandover {
-    private static final Logger LOG = Logger.getLogger(KafkaSource.class.getName());
+    private static final Logger LOG = Logger.getLogger(PartitionHandover.class.getName());
 
     /// Limits the wait for the records in flight when the node stops or loses partitions.
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);

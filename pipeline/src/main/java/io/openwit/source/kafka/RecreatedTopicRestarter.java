@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// thread-safe.
 final class RecreatedTopicRestarter {
     /// Operators know the warning of this class under the name of [StartOffsetChooser].
-    private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
+    private static final Logger LOG = Logger.getLogger(RecreatedTopicRestarter.class.getName());
 
     private static final long CHECK_NANOS = 5_000_000_000L;
 

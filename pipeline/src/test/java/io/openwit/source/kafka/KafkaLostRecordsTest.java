@@ -43,18 +43,18 @@ import org.junit.jupiter.api.Test;
 
 /// Retention, compaction or the deletion of a topic removes records before they are stored.
 class KafkaLostRecordsTest extends KafkaSourceFixture {
-    /// Operators' alerts filter by the name of this logger.
-    private static final Logger START_LOG = Logger.getLogger(StartOffsetChooser.class.getName());
+    private static final List<Logger> LOGS = List.of(Logger.getLogger(StartOffsetChooser.class.getName()),
+            Logger.getLogger(RecreatedTopicRestarter.class.getName()));
     private static final List<String> LOGGED = new CopyOnWriteArrayList<>();
 
     @BeforeAll
     static void listen() {
-        START_LOG.setFilter(line -> LOGGED.add(line.getMessage()));
+        LOGS.forEach(log -> log.setFilter(line -> LOGGED.add(line.getMessage())));
     }
 
     @AfterAll
     static void stopListening() {
-        START_LOG.setFilter(null);
+        LOGS.forEach(log -> log.setFilter(null));
     }
 
     @BadInputCase("49")
