@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Utf8;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.otlp.answer.BinaryBodyDetector;
@@ -17,12 +18,15 @@ import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
+import java.util.Set;
 
 /// Converts a body from the charset of its `Content-Type` to UTF-8.
 ///
-/// Source: the WHATWG Encoding Standard, for ISO-8859-1 as windows-1252, and for byte order marks that overrule a name.
+/// Source: the WHATWG Encoding Standard, for byte order marks that overrule a name.
 final class CharsetConverter {
-    private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
+    /// Many HTTP clients name one of these charsets by default, whatever they send.
+    private static final Set<Charset> CLIENT_DEFAULTS = Set.of(ISO_8859_1, Charset.forName("windows-1252"));
+
     private static final int PIECE_CHARS = 8 << 10;
 
     /// Stands for bytes that the charset does not define. The columns replace it by U+FFFD, and the client is told.
@@ -70,18 +74,14 @@ final class CharsetConverter {
         if (declared.name().contains("UTF-")) {
             return hasWideMark ? declared : withoutMark(declared, text, length);
         }
-        // Many HTTP clients name one of these charsets by default, whatever they send.
-        boolean isWestern = declared.equals(ISO_8859_1) || declared.equals(WINDOWS_1252);
-        if (hasWideMark
-                || declared.equals(US_ASCII)
-                || (isWestern && BinaryBodyDetector.isMostlyUtf8(text, length))
-                || !BinaryBodyDetector.findNoise(text, 0, length, false).isEmpty()) {
-            return UTF_8;
-        }
-        return isWestern ? WINDOWS_1252 : declared;
+        boolean isUtf8 = declared.equals(US_ASCII)
+                || (CLIENT_DEFAULTS.contains(declared) && Utf8.isWellFormed(text, 0, length));
+        boolean isRefused = hasWideMark || !BinaryBodyDetector.findNoise(text, 0, length, false).isEmpty();
+        return isUtf8 || isRefused ? UTF_8 : declared;
     }
 
-    /// Finds the byte order of UTF-16 or UTF-32 by the zero bytes of ASCII. .NET writes little-endian without a mark.
+    /// Finds the byte order of UTF-16 or UTF-32 by the zero bytes of ASCII. .NET writes little-endian without a mark,
+    /// and almost any bytes are valid UTF-16, so the declared name alone would store unreadable rows without an error.
     private static Charset withoutMark(Charset declared, byte[] text, int length) throws CorruptBodyException {
         int[] zeros = new int[2];
         for (int i = 0; i < length; i++) {
