@@ -8,7 +8,7 @@ package io.openwit.model;
 public final class Deadline {
     private volatile long dueNanos;
 
-    /// @param dueNanos the present time for a deadline that is due at once
+    /// @param dueNanos the present time for a deadline that is due at once; 0 if the owner sets it before its first use
     public Deadline(long dueNanos) {
         this.dueNanos = dueNanos;
     }
@@ -27,8 +27,9 @@ public final class Deadline {
         dueNanos = now + delayNanos;
     }
 
-    public void makeDue(long now) {
-        dueNanos = now;
+    /// @param atNanos the present time, or a later one
+    public void makeDue(long atNanos) {
+        dueNanos = atNanos;
     }
 
     /// Returns whether the deadline is due. If so, it is next due one period after `now`.

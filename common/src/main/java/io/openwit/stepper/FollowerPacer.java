@@ -1,5 +1,6 @@
 package io.openwit.stepper;
 
+import io.openwit.model.Deadline;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -18,11 +19,11 @@ public final class FollowerPacer {
     private final long shortestNanos;
     private final long longestNanos;
     private final long largeRoundBytes;
+    private final Deadline nextRound;
     private long intervalNanos;
 
     /// The interval before the present round.
     private long gatheredNanos;
-    private long nextRoundNanos;
     private long roundBytes;
     private boolean hasRested;
 
@@ -36,12 +37,12 @@ public final class FollowerPacer {
         shortestNanos = shortest.toNanos();
         longestNanos = longest.toNanos();
         intervalNanos = shortestNanos;
-        nextRoundNanos = nowNanos;
+        nextRound = new Deadline(nowNanos);
     }
 
     /// Notes a step that has found batches. All steps between two rests are one round.
     public void worked(long nowNanos, long bytes) {
-        boolean wasQuiet = nowNanos - nextRoundNanos >= longestNanos;
+        boolean wasQuiet = nextRound.isDue(nowNanos - longestNanos);
         if (hasRested || wasQuiet) {
             gatheredNanos = wasQuiet ? 0 : intervalNanos;
             roundBytes = 0;
@@ -49,7 +50,7 @@ public final class FollowerPacer {
         roundBytes += bytes;
         long forLargeRound = gatheredNanos * largeRoundBytes / Math.max(roundBytes, largeRoundBytes / 2);
         intervalNanos = Math.clamp(forLargeRound, shortestNanos, longestNanos);
-        nextRoundNanos = nowNanos + intervalNanos;
+        nextRound.set(nowNanos, intervalNanos);
         hasRested = false;
     }
 
@@ -61,15 +62,15 @@ public final class FollowerPacer {
     /// Whether a [#rest] has ended before the next round is due. A follower whose rounds are further apart than its
     /// thread sleeps at a time asks this before it reads.
     public boolean isResting(long nowNanos) {
-        return hasRested && nextRoundNanos - nowNanos > 0;
+        return hasRested && !nextRound.isDue(nowNanos);
     }
 
     /// Sleeps until the next round is due, for at most `maxNanos`.
     ///
     /// @return false if the round is due already; the caller then waits for the next batch
     public boolean rest(long nowNanos, long maxNanos) {
-        long left = nextRoundNanos - nowNanos;
-        if (left <= 0) {
+        long left = nextRound.nanosLeft(nowNanos);
+        if (left == 0) {
             return false;
         }
         hasRested = true;

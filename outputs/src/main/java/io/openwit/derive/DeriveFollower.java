@@ -5,6 +5,7 @@ import io.openwit.columnar.read.SealedBatchDecoder;
 import io.openwit.disk.DamagedFileException;
 import io.openwit.handoff.FrameDuplicateRemover;
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.model.FailureText;
 import io.openwit.model.FingerprintKey;
 import io.openwit.model.MalformedBatchException;
@@ -102,10 +103,11 @@ final class DeriveFollower implements Stepper {
     /// The start time of series that begin before the next points; 0 until the first does.
     private long startNanos;
 
-    /// By the monotonic clock: when the next points are due, and the earliest time for points or after a failure.
-    private long dueNanos;
+    private final Deadline nextPoints;
 
-    private long pausedUntilNanos;
+    /// The earliest time for points, and for the next attempt after a failure.
+    private final Deadline pauseEnd;
+
     private boolean hasFailed;
 
     private boolean isFlushing;
@@ -140,8 +142,9 @@ final class DeriveFollower implements Stepper {
         cursor.advance(new WalPosition(position));
         savedPosition = position;
         hasUnsavedSeries = true;
-        pausedUntilNanos = context.clocks.monotonicNanos();
-        dueNanos = pausedUntilNanos;
+        long now = context.clocks.monotonicNanos();
+        pauseEnd = new Deadline(now);
+        nextPoints = new Deadline(now);
     }
 
     private void resume(SeriesFile.Head head) {
@@ -168,7 +171,7 @@ final class DeriveFollower implements Stepper {
     @Override
     public synchronized boolean step() {
         long now = context.clocks.monotonicNanos();
-        boolean isPaused = now - pausedUntilNanos < 0;
+        boolean isPaused = !pauseEnd.isDue(now);
         if (hasFailed && isPaused) {
             return false;
         }
@@ -176,12 +179,12 @@ final class DeriveFollower implements Stepper {
             if (sendsFirst) {
                 append(_ -> true, false);
                 sendsFirst = false;
-                pausedUntilNanos = now + RETRY.toNanos();
+                pauseEnd.set(now, RETRY.toNanos());
                 return true;
             }
             if (sender.isBusy()) {
                 // Points that take longer than the interval must leave time to count.
-                dueNanos = Math.max(dueNanos, now + config.interval().toNanos() / 2);
+                nextPoints.set(now, Math.max(nextPoints.nanosLeft(now), config.interval().toNanos() / 2));
             }
             boolean isSending = proceed();
             if (isSending && (pending.isPresent() || table.isCrowded())) {
@@ -189,12 +192,12 @@ final class DeriveFollower implements Stepper {
             }
             boolean hasRead = countNext();
             boolean isLast = isFlushing && !hasRead;
-            boolean isDue = now - dueNanos >= (hasRead ? MAX_CATCHING_UP_NANOS : 0);
+            boolean isDue = nextPoints.isDue(hasRead ? now - MAX_CATCHING_UP_NANOS : now);
             if (!isPaused && !isSending && (isLast || isDue) && deltas.areResolved(cursor.doneBytes(), walEnd)) {
                 isFlushing = false;
                 append(_ -> true, isLast);
-                dueNanos = now + config.interval().toNanos();
-                pausedUntilNanos = now + RETRY.toNanos();
+                nextPoints.set(now, config.interval().toNanos());
+                pauseEnd.set(now, RETRY.toNanos());
             } else if (hasFailed || position - savedPosition >= context.maxUnsavedBytes) {
                 save();
             }
@@ -205,7 +208,7 @@ final class DeriveFollower implements Stepper {
             return hasRead;
         } catch (IOException e) {
             hasFailed = true;
-            pausedUntilNanos = now + RETRY.toNanos();
+            pauseEnd.set(now, RETRY.toNanos());
             context.telemetry.alarms().raise(Alarm.DERIVE_FAILING, "derived metrics stand still: " + FailureText.of(e));
             return false;
         }
@@ -220,7 +223,7 @@ final class DeriveFollower implements Stepper {
     /// then stay in the processor's cache.
     @Override
     public void awaitWork(long maxNanos) {
-        long untilDue = Math.max(dueNanos - context.clocks.monotonicNanos(), POLL_NANOS);
+        long untilDue = Math.max(nextPoints.nanosLeft(context.clocks.monotonicNanos()), POLL_NANOS);
         wakeup.await(Math.min(maxNanos, hasFailed ? RETRY.toNanos() : untilDue));
     }
 
@@ -352,7 +355,7 @@ final class DeriveFollower implements Stepper {
     synchronized void follow(HidingRules next) throws IOException {
         if (next.hidesMoreThan(rules)) {
             tighten();
-            dueNanos = context.clocks.monotonicNanos();
+            nextPoints.makeDue(context.clocks.monotonicNanos());
             wakeup.wake();
         }
         hasUnsavedSeries |= !next.equals(rules);
@@ -396,7 +399,10 @@ final class DeriveFollower implements Stepper {
         areLastPointsRefused = false;
         config = next;
         table.limit(next.maxSeries());
-        dueNanos = Math.min(dueNanos, context.clocks.monotonicNanos() + next.interval().toNanos());
+        long now = context.clocks.monotonicNanos();
+        if (nextPoints.nanosLeft(now) > next.interval().toNanos()) {
+            nextPoints.set(now, next.interval().toNanos());
+        }
         end(member -> !next.metrics().contains(member.group().metric()));
         save();
     }

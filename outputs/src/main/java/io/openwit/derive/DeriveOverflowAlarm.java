@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.summingLong;
 
 import io.openwit.model.CountText;
+import io.openwit.model.Deadline;
 import io.openwit.telemetry.Alarms;
 import java.time.Duration;
 import java.util.Collections;
@@ -29,7 +30,7 @@ final class DeriveOverflowAlarm {
     /// The length of the key that last lacked room; 0 if there has been room since.
     private int lackingBytes;
 
-    private long tooLongUntilNanos;
+    private final Deadline tooLongEnd = new Deadline(0);
     private boolean isFirstCheck = true;
 
     /// These three describe the rows since the last [#detail].
@@ -55,8 +56,10 @@ final class DeriveOverflowAlarm {
             lackingBytes = table.members().mapToInt(member -> member.key().length()).max().orElseThrow();
         }
         lackingBytes = hasLackedRoom || !table.hasRoomFor(lackingBytes) ? lackingBytes : 0;
-        tooLongUntilNanos = hasTooLongRows ? nowNanos + TOO_LONG_NANOS : tooLongUntilNanos;
-        boolean stands = (lackingBytes > 0 || nowNanos < tooLongUntilNanos) && table.size() > 0;
+        if (hasTooLongRows || isFirstCheck) {
+            tooLongEnd.set(nowNanos, hasTooLongRows ? TOO_LONG_NANOS : 0);
+        }
+        boolean stands = (lackingBytes > 0 || !tooLongEnd.isDue(nowNanos)) && table.size() > 0;
         Optional<String> detail = stands ? Optional.of(describe(table)) : Optional.empty();
         isFirstCheck = false;
         hasLackedRoom = false;

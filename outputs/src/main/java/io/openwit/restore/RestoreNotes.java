@@ -11,6 +11,7 @@ import io.openwit.handoff.sent.SentNote;
 import io.openwit.handoff.sent.SentRecord;
 import io.openwit.handoff.sent.SentRecordStore;
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.model.FailureText;
 import io.openwit.output.OutputConfig;
 import io.openwit.output.OutputDirectory;
@@ -45,7 +46,7 @@ final class RestoreNotes implements Closeable {
     /// Whether any present output of the node may yet reach a batch. A bucket does not know that.
     private final Predicate<Archived> isAheadOfAny;
     private final Optional<Consumer<String>> warnings;
-    private long forcedNanos;
+    private final Deadline nextForce;
     private boolean hasFailed;
 
     /// @param damages takes a line for each damaged file of the record
@@ -57,7 +58,7 @@ final class RestoreNotes implements Closeable {
             throws IOException {
         this.warnings = warnings;
         this.clocks = clocks;
-        forcedNanos = clocks.monotonicNanos();
+        nextForce = new Deadline(clocks.monotonicNanos() + FORCE_NANOS);
         stores = archive.sentRecord(output.recordOwner().asRestore(), random);
         record = new SentRecord(output.recordOwner(), stores, _ -> true, damages);
         switch (archive) {
@@ -149,8 +150,7 @@ final class RestoreNotes implements Closeable {
         }
         try {
             write(notes);
-            if (clocks.monotonicNanos() - forcedNanos > FORCE_NANOS) {
-                forcedNanos = clocks.monotonicNanos();
+            if (nextForce.renewIfDue(clocks.monotonicNanos(), FORCE_NANOS)) {
                 force();
             }
         } catch (IOException e) {

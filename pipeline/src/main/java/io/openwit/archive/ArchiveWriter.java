@@ -4,6 +4,7 @@ import io.openwit.disk.Disk;
 import io.openwit.handoff.sent.SentFileName;
 import io.openwit.job.Job;
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.stepper.Backoff;
 import io.openwit.stepper.FollowerPacer;
 import io.openwit.stepper.Stepper;
@@ -98,8 +99,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     private Bucket bucket = Bucket.NONE;
 
     /// When the oldest uncommitted batch is due for its commit, and when the pause after the last commit ends.
-    private long commitDueNanos;
-    private long earliestCommitNanos;
+    private final Deadline nextCommit;
+    private final Deadline commitPauseEnd;
 
     /// The time of the last retention run, by the WAL's clock.
     private long lastRetentionNanos = Long.MIN_VALUE / 2;
@@ -150,9 +151,10 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         gaps = new ArchiveGaps(config, follower, disk, clocks, telemetry, health);
         appender = new ArchiveAppender(config, follower, disk, telemetry, gaps, compaction, reach, health);
         retention = new ArchiveRetention(config, disk, telemetry.alarms(), reach, appender);
-        commitDueNanos = clocks.monotonicNanos();
-        earliestCommitNanos = commitDueNanos;
-        pace = new FollowerPacer(MIN_READ_INTERVAL, MAX_READ_INTERVAL, LARGE_ROUND_BYTES, commitDueNanos);
+        long now = clocks.monotonicNanos();
+        nextCommit = new Deadline(now);
+        commitPauseEnd = new Deadline(now);
+        pace = new FollowerPacer(MIN_READ_INTERVAL, MAX_READ_INTERVAL, LARGE_ROUND_BYTES, now);
     }
 
     /// Records as a gap the part of the WAL that was recycled while the archive was disabled. Call this before the
@@ -228,15 +230,15 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         int frames = health.isFull() || pace.isResting(now) ? 0 : appendFrames(now);
         if (frames > 0) {
             pace.worked(now, appender.uncommittedBytes() - bytesBefore);
-            if (frames < FRAMES_PER_STEP && commitDueNanos - now < pace.intervalNanos()) {
-                commitDueNanos = now; // no further round would come before the commit
+            if (frames < FRAMES_PER_STEP && nextCommit.nanosLeft(now) < pace.intervalNanos()) {
+                nextCommit.makeDue(now); // no further round would come before the commit
             }
         }
         if (appender.uncommittedBatches() > 0 && isCommitDue(now)) {
             long began = clocks.monotonicNanos();
             appender.commit();
             long done = clocks.monotonicNanos();
-            earliestCommitNanos = done + COMMIT_PAUSE_FACTOR * (done - began);
+            commitPauseEnd.set(done, COMMIT_PAUSE_FACTOR * (done - began));
         }
         // Compaction runs only when the archive has no backlog.
         boolean compacted = frames < FRAMES_PER_STEP && compactionJob.step();
@@ -255,7 +257,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
             appender.append(frame);
             if (appender.uncommittedBatches() == 1) {
                 // The longer the batch has waited for this round, the sooner it is forced.
-                commitDueNanos = now + COMMIT_NANOS + MIN_READ_INTERVAL.toNanos() - pace.intervalNanos();
+                nextCommit.set(now, COMMIT_NANOS + MIN_READ_INTERVAL.toNanos() - pace.intervalNanos());
             }
             if (appender.uncommittedBytes() >= config.pieceBytes()) {
                 break;
@@ -265,8 +267,8 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
     }
 
     private boolean isCommitDue(long now) {
-        boolean due = now - commitDueNanos >= 0 || appender.uncommittedBytes() >= COMMIT_BYTES;
-        return due && now - earliestCommitNanos >= 0
+        boolean due = nextCommit.isDue(now) || appender.uncommittedBytes() >= COMMIT_BYTES;
+        return due && commitPauseEnd.isDue(now)
                 || appender.uncommittedBytes() >= MAX_UNCOMMITTED_FACTOR * COMMIT_BYTES
                 || appender.uncommittedBytes() >= config.pieceBytes()
                 || appender.uncommittedBatches() >= FRAMES_PER_COMMIT
@@ -325,7 +327,7 @@ public final class ArchiveWriter implements Stepper, AutoCloseable {
         long now = clocks.monotonicNanos();
         long wait = maxNanos;
         if (appender.uncommittedBatches() > 0) {
-            wait = Math.min(wait, Math.max(0, Math.max(commitDueNanos - now, earliestCommitNanos - now)));
+            wait = Math.min(wait, Math.max(nextCommit.nanosLeft(now), commitPauseEnd.nanosLeft(now)));
         }
         if (health.pauseNanos(now) > 0) {
             telemetry.loopTimes().enter(State.BLOCKED);

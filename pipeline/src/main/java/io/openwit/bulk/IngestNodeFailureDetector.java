@@ -1,6 +1,7 @@
 package io.openwit.bulk;
 
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.stepper.Backoff;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,7 +29,7 @@ final class IngestNodeFailureDetector {
     private int failures;
     private boolean failing;
     private int pauses;
-    private long backNanos;
+    private final Deadline pauseEnd = new Deadline(0);
 
     IngestNodeFailureDetector(Clocks clocks) {
         this.clocks = clocks;
@@ -48,7 +49,7 @@ final class IngestNodeFailureDetector {
         failures += times;
         if (!failing && failures >= MAX_FAILURES) {
             failing = true;
-            backNanos = clocks.monotonicNanos() + BACKOFF.pauseNanos(pauses++);
+            pauseEnd.set(clocks.monotonicNanos(), BACKOFF.pauseNanos(pauses++));
         }
     }
 
@@ -61,7 +62,7 @@ final class IngestNodeFailureDetector {
 
     /// @param connected whether a stream to the node is open
     synchronized boolean isFailing(boolean connected) {
-        if (failing && connected && clocks.monotonicNanos() - backNanos >= 0) {
+        if (failing && connected && pauseEnd.isDue(clocks.monotonicNanos())) {
             failing = false;
             failures = MAX_FAILURES - 1;
         }

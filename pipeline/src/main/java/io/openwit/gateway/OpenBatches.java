@@ -17,6 +17,7 @@ import io.openwit.gateway.limits.WorkPermits;
 import io.openwit.model.Batch;
 import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.TenantId;
 import io.openwit.telemetry.BatchCloseReason;
@@ -84,10 +85,10 @@ final class OpenBatches {
     private long openBytes;
 
     /// The earliest timeout of an open batch, or an earlier moment. Undefined if no batch is open.
-    private long timeoutNanos;
+    private final Deadline firstTimeout = new Deadline(0);
 
     /// When an idle worker must check its open batches again. Undefined if no batch is open.
-    private long dueNanos;
+    private final Deadline nextCheck = new Deadline(0);
 
     OpenBatches(GatewayDependencies shared, IngestNodeDelivery delivery) {
         GatewayConfig config = shared.config();
@@ -130,7 +131,7 @@ final class OpenBatches {
         if (batch == null) {
             batch = begin(key);
             if (open.isEmpty()) {
-                timeoutNanos = batch.firstNanos() + batchTimeout.toNanos();
+                firstTimeout.set(batch.firstNanos(), batchTimeout.toNanos());
             }
         }
         open.putLast(key, batch);
@@ -251,7 +252,7 @@ final class OpenBatches {
 
     /// How long an idle worker may wait until a batch must be closed.
     long nanosUntilDue(long maxNanos) {
-        return open.isEmpty() ? maxNanos : Math.min(maxNanos, dueNanos - clocks.monotonicNanos());
+        return open.isEmpty() ? maxNanos : Math.min(maxNanos, nextCheck.nanosLeft(clocks.monotonicNanos()));
     }
 
     /// Closes the batches that are due.
@@ -271,7 +272,7 @@ final class OpenBatches {
         }
         long now = clocks.monotonicNanos();
         boolean early = idle || open.size() <= FEW_BATCHES;
-        boolean mayBeDue = early ? grown || hurry || now - dueNanos >= 0 : now - timeoutNanos >= 0;
+        boolean mayBeDue = early ? grown || hurry || nextCheck.isDue(now) : firstTimeout.isDue(now);
         return mayBeDue && closeDue(now, tenant -> idle || early && !waits.test(tenant), idle && hurry);
     }
 
@@ -293,8 +294,8 @@ final class OpenBatches {
                 nextDue = Math.min(nextDue, dueAt);
             }
         }
-        timeoutNanos = nextTimeout;
-        dueNanos = nextDue;
+        firstTimeout.makeDue(nextTimeout);
+        nextCheck.makeDue(nextDue);
         due.forEach(batch -> close(batch, now - batch.firstNanos() >= timeout ? TIMEOUT : IDLE));
         return !due.isEmpty();
     }

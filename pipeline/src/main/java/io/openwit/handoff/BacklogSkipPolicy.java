@@ -1,6 +1,7 @@
 package io.openwit.handoff;
 
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.wal.FollowerCursor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -23,8 +24,7 @@ public final class BacklogSkipPolicy {
     /// The smallest lag since startup, in bytes.
     private long leastLag = Long.MAX_VALUE;
 
-    /// Monotonic time of the last gap.
-    private long gapNanos;
+    private final Deadline gapPauseEnd;
 
     public BacklogSkipPolicy(
             LongSupplier maxLagBytes, FollowerCursor follower, BooleanSupplier isStalled, Clocks clocks) {
@@ -32,7 +32,7 @@ public final class BacklogSkipPolicy {
         this.follower = follower;
         this.isStalled = isStalled;
         this.clocks = clocks;
-        gapNanos = clocks.monotonicNanos();
+        gapPauseEnd = new Deadline(clocks.monotonicNanos() + GAP_PAUSE_NANOS);
     }
 
     /// Whether the follower must skip data.
@@ -41,7 +41,7 @@ public final class BacklogSkipPolicy {
         leastLag = Math.min(leastLag, lag);
         return isTooMuch(lag)
                 || (isStalled.getAsBoolean() || follower.isFarBehind())
-                        && clocks.monotonicNanos() - gapNanos >= GAP_PAUSE_NANOS
+                        && gapPauseEnd.isDue(clocks.monotonicNanos())
                         && follower.heldUpTo() > 0;
     }
 
@@ -53,7 +53,7 @@ public final class BacklogSkipPolicy {
 
     /// Called when the follower's position has passed a gap.
     public void onGapCommitted() {
-        gapNanos = clocks.monotonicNanos();
+        gapPauseEnd.set(clocks.monotonicNanos(), GAP_PAUSE_NANOS);
     }
 
     /// After a start the lag may already be too large, for example if the position was lost. That alone causes no gap,

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.keys.NodeSettings;
 import io.openwit.metastore.PostgresEpochFile;
+import io.openwit.model.Deadline;
 import io.openwit.model.FailureText;
 import io.openwit.postgres.EmbeddedPostgresServer;
 import io.openwit.postgres.MetadataDatabase;
@@ -50,7 +51,7 @@ final class EmbeddedPostgresStarter {
         public MetadataDatabase get() throws InterruptedException, ExecutionException {
             begin();
             try {
-                return get(slowFromNanos - wiring.clocks().monotonicNanos(), TimeUnit.NANOSECONDS);
+                return get(slowStart.nanosLeft(wiring.clocks().monotonicNanos()), TimeUnit.NANOSECONDS);
             } catch (TimeoutException _) {
                 return reportSlowStart();
             }
@@ -59,7 +60,7 @@ final class EmbeddedPostgresStarter {
 
     // Set by `begin`.
     private volatile @Nullable Thread thread;
-    private volatile long slowFromNanos;
+    private final Deadline slowStart = new Deadline(0);
 
     // Set by `thread`.
     private volatile @Nullable MetadataDatabase opened;
@@ -80,7 +81,7 @@ final class EmbeddedPostgresStarter {
     /// Called when the ports are open, because Postgres competes with them for the processor. May be called again.
     synchronized void begin() {
         if (thread == null && isStarting()) {
-            slowFromNanos = wiring.clocks().monotonicNanos() + SLOW_START.toNanos();
+            slowStart.set(wiring.clocks().monotonicNanos(), SLOW_START.toNanos());
             thread = Thread.ofPlatform().name("metadata-start").daemon(true).start(this::start);
         }
     }

@@ -1,6 +1,7 @@
 package io.openwit.output.otlp;
 
 import io.openwit.model.BatchId;
+import io.openwit.model.Deadline;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.output.otlp.OtlpRequestRowIndices.Piece;
@@ -99,7 +100,7 @@ final class OtlpSender implements AutoCloseable {
     private long inFlightBatches;
     private long inFlightBytes;
     private int probes;
-    private long nextProbeNanos;
+    private final Deadline nextProbe;
     private long lastNanos;
     private long tooOldNanos = Long.MIN_VALUE;
 
@@ -148,7 +149,7 @@ final class OtlpSender implements AutoCloseable {
         maxInFlightOfQueue = Math.clamp(endpoint.maxInFlightBytes() / OtlpBackendConfig.DEFAULT_MAX_REQUEST_BYTES,
                 MIN_IN_FLIGHT_OF_QUEUE, MAX_IN_FLIGHT);
         limit = new OutputRequestSizeLimit(endpoint.maxRequestBytes(), now);
-        nextProbeNanos = now;
+        nextProbe = new Deadline(now);
         lastNanos = now;
     }
 
@@ -235,7 +236,7 @@ final class OtlpSender implements AutoCloseable {
         if (!queue.isFailing()) {
             return queue.nanosUntilDue(now);
         }
-        return probes >= MAX_PROBES ? Long.MAX_VALUE : Math.max(queue.nanosUntilDue(now), nextProbeNanos - now);
+        return probes >= MAX_PROBES ? Long.MAX_VALUE : Math.max(queue.nanosUntilDue(now), nextProbe.nanosLeft(now));
     }
 
     private void send(OutputRowQueue queue, long now) throws IOException {
@@ -262,7 +263,7 @@ final class OtlpSender implements AutoCloseable {
         inFlightBytes += bytes;
         if (isProbe) {
             probes++;
-            nextProbeNanos = now + PROBE_NANOS;
+            nextProbe.set(now, PROBE_NANOS);
         }
         transmit(queue, next.body().get(), reply -> new Ended(request, reply, null));
     }
@@ -382,7 +383,9 @@ final class OtlpSender implements AutoCloseable {
 
     private void recovered(OutputRowQueue queue, long now) {
         if (!queue.isPausing(now)) {
-            nextProbeNanos = queue.isFailing() ? now : nextProbeNanos;
+            if (queue.isFailing()) {
+                nextProbe.makeDue(now);
+            }
             queue.recovered();
             hasDropped = false;
             troubles.remove(queue.key);

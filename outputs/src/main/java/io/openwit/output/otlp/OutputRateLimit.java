@@ -1,6 +1,7 @@
 package io.openwit.output.otlp;
 
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import java.util.Optional;
 
 /// The `max_rows_per_second` of one output. All senders of that output in a process share it: the handoff, a redrive, a
@@ -53,7 +54,7 @@ public final class OutputRateLimit {
 
     /// Tells one sender when its next request may leave, and with how many rows. Owned by the sender's thread.
     final class Pacer {
-        private long dueNanos = reservedUntilNanos;
+        private final Deadline nextRequest = new Deadline(reservedUntilNanos);
         private long roundTripNanos;
 
         /// At least one row, and at most those of a second. A request to a distant backend has the rows of two round
@@ -66,14 +67,14 @@ public final class OutputRateLimit {
 
         /// 0 if the next request may leave.
         long waitNanos() {
-            return rowsPerSecond == UNLIMITED ? 0 : Math.max(0, dueNanos - clocks.monotonicNanos());
+            return rowsPerSecond == UNLIMITED ? 0 : nextRequest.nanosLeft(clocks.monotonicNanos());
         }
 
         void onSent(int rows) {
             int rate = rowsPerSecond;
             if (rate != UNLIMITED) {
                 // A request that was filled just before the limit was lowered could otherwise reserve hours.
-                dueNanos = reserve(Math.min(rows, rate) * SECOND_NANOS / rate);
+                nextRequest.makeDue(reserve(Math.min(rows, rate) * SECOND_NANOS / rate));
             }
         }
 

@@ -1,5 +1,7 @@
 package io.openwit.output.otlp;
 
+import io.openwit.model.Deadline;
+
 /// The size up to which requests are filled: `max_request_bytes`, or less if the backend has rejected that. Times are
 /// those of the monotonic clock. Owned by the sender's thread.
 final class OutputRequestSizeLimit {
@@ -10,22 +12,22 @@ final class OutputRequestSizeLimit {
     private static final long LEARNED_NANOS = 60_000_000_000L;
 
     private final int configured;
+    private final Deadline learnedEnd;
     private int learned;
-    private long learnedAtNanos;
 
     OutputRequestSizeLimit(int configured, long now) {
         this.configured = configured;
         learned = configured;
-        learnedAtNanos = now;
+        learnedEnd = new Deadline(now);
     }
 
     int bytes(long now) {
-        return now - learnedAtNanos < LEARNED_NANOS ? learned : configured;
+        return learnedEnd.isDue(now) ? configured : learned;
     }
 
     /// Notes that the backend has rejected a request of several rows for its size.
     void refused(int bytes, long now) {
         learned = Math.min(bytes(now), Math.max(1, bytes / 2));
-        learnedAtNanos = now;
+        learnedEnd.set(now, LEARNED_NANOS);
     }
 }

@@ -3,6 +3,7 @@ package io.openwit.output.otlp;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.collect.Iterables;
+import io.openwit.model.Deadline;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.output.otlp.OtlpRequestRowIndices.Piece;
@@ -82,7 +83,7 @@ final class OutputRowQueue {
 
     private int failures;
     private long failedAtNanos;
-    private long retryAtNanos;
+    private final Deadline nextAttempt;
 
     /// @param maxInFlight requests of logs or spans. Metrics get one, because backends reject a point that is older
     ///     than the last one of its series
@@ -90,7 +91,7 @@ final class OutputRowQueue {
         this.key = key;
         this.maxInFlight = key.signal == Signal.METRICS ? 1 : maxInFlight;
         failedAtNanos = now;
-        retryAtNanos = now;
+        nextAttempt = new Deadline(now);
     }
 
     void add(InFlightOtlpBatch batch) {
@@ -130,7 +131,7 @@ final class OutputRowQueue {
     /// When the next request may leave; `Long.MAX_VALUE` if no rows wait, or if the backend or the pool comes first.
     long nanosUntilDue(long now) {
         boolean mayLeave = hasRoom() && oldest() != null && !waitsForPool() && nextBatches().allMatch(this::mayLeave);
-        return mayLeave ? Math.max(0, retryAtNanos - now) : Long.MAX_VALUE;
+        return mayLeave ? nextAttempt.nanosLeft(now) : Long.MAX_VALUE;
     }
 
     boolean hasRoom() {
@@ -265,7 +266,7 @@ final class OutputRowQueue {
         }
         Duration delay = reply.delay().orElse(Duration.ZERO);
         long pause = Math.max(delay.toNanos(), Backoff.USUAL.randomPauseNanos(failures - 1, random));
-        retryAtNanos = now + Math.max(pause, retryAtNanos - now);
+        nextAttempt.set(now, Math.max(pause, nextAttempt.nanosLeft(now)));
     }
 
     /// Notes that the backend works. A pause that it has asked for goes on.
@@ -279,10 +280,10 @@ final class OutputRowQueue {
 
     /// Whether the last failure is worth an alarm: it has recurred, or it costs more time than the longest usual pause.
     boolean isStalled(long sentAtNanos) {
-        return failures > 1 || retryAtNanos - sentAtNanos > Backoff.USUAL.longest().toNanos();
+        return failures > 1 || nextAttempt.nanosLeft(sentAtNanos) > Backoff.USUAL.longest().toNanos();
     }
 
     boolean isPausing(long now) {
-        return retryAtNanos - now > 0;
+        return !nextAttempt.isDue(now);
     }
 }

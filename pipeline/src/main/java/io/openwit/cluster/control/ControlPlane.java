@@ -68,7 +68,7 @@ public final class ControlPlane {
     private long term;
 
     /// When to stop, unless the lease is renewed. Guarded by `this`.
-    private long endNanos;
+    private final Deadline leadEnd = new Deadline(0);
 
     /// @param start names this start of this control node; no other start has the same name
     /// @param lease usually [#LEASE]
@@ -131,7 +131,7 @@ public final class ControlPlane {
             term = leaseTerm;
         }
         // A fifth of the lease covers a local clock that is slower than that of the store.
-        endNanos = asked + lease.toNanos() * 4 / 5;
+        leadEnd.set(asked, lease.toNanos() * 4 / 5);
         telemetry.metrics().controlLeading.set(1);
     }
 
@@ -155,7 +155,7 @@ public final class ControlPlane {
     }
 
     public synchronized boolean isLeading() {
-        return term != 0 && clocks.monotonicNanos() - endNanos < 0;
+        return term != 0 && !leadEnd.isDue(clocks.monotonicNanos());
     }
 
     private void checkMembers() {

@@ -7,6 +7,7 @@ import io.openwit.cluster.control.RoutingPlanner.Fitness;
 import io.openwit.model.Batch;
 import io.openwit.model.Clocks;
 import io.openwit.model.ClusterView;
+import io.openwit.model.Deadline;
 import io.openwit.model.NodeId;
 import io.openwit.model.RoutingHistory;
 import io.openwit.model.RoutingTable;
@@ -58,7 +59,7 @@ final class UnsettledNodes {
     private volatile boolean hasSent;
 
     private Set<NodeId> free = Set.of();
-    private long staleUntilNanos;
+    private final Deadline staleEnd;
     private volatile long followedNanos;
 
     /// Null while any node may have any row.
@@ -72,7 +73,7 @@ final class UnsettledNodes {
         this.clocks = clocks;
         gossiped = new GossipedBypasses(clocks);
         followedNanos = clocks.monotonicNanos();
-        staleUntilNanos = followedNanos;
+        staleEnd = new Deadline(followedNanos);
     }
 
     /// Call this before a table that follows from the view takes effect.
@@ -94,8 +95,10 @@ final class UnsettledNodes {
                 .filter(seen -> seen.member().health().history().filter(RoutingHistory::isSettled).isPresent())
                 .map(seen -> seen.member().node()).filter(free::contains).map(NodeId::value)
                 .collect(Collectors.toSet());
-        staleUntilNanos = hasStoodStill() ? now + ANNOUNCED.toNanos() : staleUntilNanos;
-        nodes = now - staleUntilNanos >= 0 && knowsAll(view, fitness.size())
+        if (hasStoodStill()) {
+            staleEnd.set(now, ANNOUNCED.toNanos());
+        }
+        nodes = staleEnd.isDue(now) && knowsAll(view, fitness.size())
                 ? new Nodes(new RoutingTable(fitness.keySet().stream().map(NodeId::value).toList()), settled)
                 : null;
         followedNanos = now;

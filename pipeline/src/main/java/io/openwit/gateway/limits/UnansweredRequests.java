@@ -1,6 +1,7 @@
 package io.openwit.gateway.limits;
 
 import io.openwit.model.Clocks;
+import io.openwit.model.Deadline;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import java.util.Map;
@@ -44,7 +45,7 @@ public final class UnansweredRequests {
         private long arrivedNanos = clocks.monotonicNanos();
         private long answeredNanos = arrivedNanos;
         private long resumedNanos = arrivedNanos;
-        private long expectsFromNanos = arrivedNanos;
+        private final Deadline noWaitEnd = new Deadline(arrivedNanos);
 
         public synchronized void onArrival() {
             countClientWaits(clocks.monotonicNanos());
@@ -67,7 +68,7 @@ public final class UnansweredRequests {
             }
             if (clientWaits == MAX_CLIENT_WAITS) {
                 clientWaits = 0;
-                expectsFromNanos = now + NO_WAIT_NANOS;
+                noWaitEnd.set(now, NO_WAIT_NANOS);
             }
             arrivedNanos = now;
         }
@@ -80,7 +81,7 @@ public final class UnansweredRequests {
 
         /// Whether more requests were lately unanswered at the same time.
         public synchronized boolean expectsMore() {
-            return present < Math.max(peak, peakBefore) && arrivedNanos - expectsFromNanos >= 0;
+            return present < Math.max(peak, peakBefore) && noWaitEnd.isDue(arrivedNanos);
         }
     }
 }

@@ -5,6 +5,7 @@ import io.openwit.handoff.HandoffDeliveryContext;
 import io.openwit.handoff.HandoffRecipient;
 import io.openwit.model.BatchHeader;
 import io.openwit.model.BatchId;
+import io.openwit.model.Deadline;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
 import io.openwit.stepper.Backoff;
@@ -80,7 +81,7 @@ final class RejectedBatchPolicy {
     private @Nullable Long rejectingSinceNanos;
 
     /// When one more batch may move to the dead letters although the endpoint takes nothing.
-    private long nextProbeNanos;
+    private final Deadline nextProbe = new Deadline(0);
 
     /// The last rejection of each tenant and signal, the oldest first.
     private final Map<Source, Suspicion> suspects = new LinkedHashMap<>() {
@@ -137,7 +138,7 @@ final class RejectedBatchPolicy {
         delivery.history.rejected(now);
         if (rejectingSinceNanos == null) {
             rejectingSinceNanos = now;
-            nextProbeNanos = now + PROBE_NANOS;
+            nextProbe.set(now, PROBE_NANOS);
         }
     }
 
@@ -159,11 +160,11 @@ final class RejectedBatchPolicy {
     }
 
     private boolean mayProbe(long now) {
-        if (now - nextProbeNanos < 0) {
+        if (!nextProbe.isDue(now)) {
             return false;
         }
         if (!hasRejectedAllFor(PATIENCE_NANOS, now)) {
-            nextProbeNanos = now + PROBE_NANOS;
+            nextProbe.set(now, PROBE_NANOS);
         }
         return true;
     }

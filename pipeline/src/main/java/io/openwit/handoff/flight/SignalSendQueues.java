@@ -10,6 +10,7 @@ import io.openwit.handoff.HandoffDeliveryContext;
 import io.openwit.handoff.flight.FlightDelivery.InFlight;
 import io.openwit.handoff.sent.SentNote;
 import io.openwit.model.CountText;
+import io.openwit.model.Deadline;
 import io.openwit.model.FailureText;
 import io.openwit.model.NodeId;
 import io.openwit.model.Signal;
@@ -86,7 +87,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
     /// When a batch was last sent, or the endpoint last said something.
     private long usedAtNanos;
 
-    private long renewedAtNanos;
+    private final Deadline nextRenewal;
     private boolean rested = true;
     private boolean slow;
 
@@ -107,7 +108,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
         long nowNanos = context.clocks.monotonicNanos();
         connectingSinceNanos = nowNanos;
         usedAtNanos = nowNanos;
-        renewedAtNanos = nowNanos;
+        nextRenewal = new Deadline(nowNanos + MAX_AGE_NANOS);
         for (Signal signal : Signal.values()) {
             usual.put(signal, new FlightSendQueue(signal, false, context.random, nowNanos));
             alone.put(signal, new FlightSendQueue(signal, true, context.random, nowNanos));
@@ -257,8 +258,7 @@ final class SignalSendQueues implements Iterable<FlightSendQueue>, AutoCloseable
 
     /// The streams on the old connection get their answers, so no batch is sent twice.
     private void renew(long now) {
-        if (config.ofOutput().isPresent() && now - renewedAtNanos > MAX_AGE_NANOS) {
-            renewedAtNanos = now;
+        if (config.ofOutput().isPresent() && nextRenewal.renewIfDue(now, MAX_AGE_NANOS)) {
             sendQueues.stream().flatMap(sendQueue -> sendQueue.streams().stream()).filter(stream -> stream.sent() > 0)
                     .forEach(stream -> stream.finish(now));
             connection.connectAnew();

@@ -10,6 +10,7 @@ import io.openwit.gateway.PendingAnswer;
 import io.openwit.gateway.RequestEncoding;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.model.BatchId;
+import io.openwit.model.Deadline;
 import io.openwit.model.Outcome;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Outcome.Throttled;
@@ -46,9 +47,9 @@ final class IncomingHttpExportCall {
     private final boolean json;
     private final Duration throttleWait;
 
-    /// Whether the body is kept, so that the request can wait for room until [#deadlineNanos].
+    /// Whether the body is kept, so that the request can wait for room until [#waitEnd].
     private boolean canWait;
-    private long deadlineNanos;
+    private final Deadline waitEnd = new Deadline(0);
 
     private boolean isReceiving = true;
     private boolean hasClientGone;
@@ -143,7 +144,7 @@ final class IncomingHttpExportCall {
 
     private void submit() {
         canWait = throttleWait.isPositive() && request.body().keep();
-        deadlineNanos = exchange.client().loop().nowNanos() + throttleWait.toNanos();
+        waitEnd.set(exchange.client().loop().nowNanos(), throttleWait.toNanos());
         // Spans and requests with a key are recognised without a lost answer.
         if (request.signal() != Signal.TRACES && request.idempotencyKey() == null && !hasClientGone) {
             checksum = request.body().checksum();
@@ -179,8 +180,8 @@ final class IncomingHttpExportCall {
     @SuppressWarnings("FutureReturnValueIgnored") // the attempt does not throw
     private void waitForRoom(Throttled throttled) {
         EventLoopConnections loop = exchange.client().loop();
-        long leftNanos = deadlineNanos - loop.nowNanos();
-        if (leftNanos <= 0 || loop.exports().isClosing()) {
+        long leftNanos = waitEnd.nanosLeft(loop.nowNanos());
+        if (leftNanos == 0 || loop.exports().isClosing()) {
             finish(plan.throttled().apply(request.body()).orElseGet(() -> answer(throttled)));
             return;
         }

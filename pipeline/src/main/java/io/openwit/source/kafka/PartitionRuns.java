@@ -1,5 +1,6 @@
 package io.openwit.source.kafka;
 
+import io.openwit.model.Deadline;
 import io.openwit.model.Outcome.Accepted;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
@@ -26,10 +27,10 @@ final class PartitionRuns {
     /// The run that was opened last, while it is open. It spares most records the lookup.
     private @Nullable FetchedRun newest;
 
-    /// Whether the gateway's last answer was a refusal. Then one run at a time is tried, from [#retryNanos] on.
+    /// Whether the gateway's last answer was a refusal. Then one run at a time is tried, from [#nextAttempt] on.
     private boolean isBackingOff;
 
-    private long retryNanos;
+    private final Deadline nextAttempt = new Deadline(0);
 
     /// The tenant of a throttled run, until no run is queued.
     private @Nullable TenantId throttled;
@@ -110,7 +111,7 @@ final class PartitionRuns {
     @Nullable
     FetchedRun takeDue(long now) {
         FetchedRun next = queued.peek();
-        if (next == null || isBackingOff && now - retryNanos < 0) {
+        if (next == null || isBackingOff && !nextAttempt.isDue(now)) {
             return null;
         }
         if (isBackingOff ? !inFlight.isEmpty() : mustFollow(next, inFlight)) {
@@ -133,7 +134,7 @@ final class PartitionRuns {
         inFlight.remove(run);
         queued.add(run);
         isBackingOff = true;
-        retryNanos = atNanos;
+        nextAttempt.makeDue(atNanos);
         throttled = isThrottled ? run.stream().tenant() : throttled;
     }
 

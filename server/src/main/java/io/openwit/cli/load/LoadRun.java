@@ -7,6 +7,7 @@ import io.openwit.cli.client.ClientSendResult;
 import io.openwit.cli.client.OtlpClientSender;
 import io.openwit.model.Clocks;
 import io.openwit.model.CountText;
+import io.openwit.model.Deadline;
 import io.openwit.model.Signal;
 import io.openwit.stepper.Backoff;
 import io.openwit.telemetry.JvmMetrics;
@@ -76,8 +77,8 @@ public final class LoadRun implements AutoCloseable {
     private boolean held;
     private volatile long startedNanos;
     private volatile long startedWallNanos;
-    private volatile long beginUntilNanos;
-    private volatile long giveUpNanos;
+    private final Deadline lastBegin = new Deadline(0);
+    private final Deadline giveUp = new Deadline(0);
     private volatile long finishedNanos;
     private volatile long cpuFinished;
 
@@ -109,8 +110,8 @@ public final class LoadRun implements AutoCloseable {
             started = true;
             startedNanos = clocks.monotonicNanos();
             startedWallNanos = clocks.wallNanos();
-            beginUntilNanos = startedNanos + options.duration.toNanos();
-            giveUpNanos = beginUntilNanos + options.grace.toNanos();
+            lastBegin.set(startedNanos, options.duration.toNanos());
+            giveUp.set(startedNanos, options.duration.toNanos() + options.grace.toNanos());
             // One client of HTTP or Kafka serves all workers. That of HTTP opens a connection for each request in
             // flight.
             while (senders.size() < (isGrpc ? options.connections : 1)) {
@@ -152,8 +153,8 @@ public final class LoadRun implements AutoCloseable {
 
     private void endWithin(Duration grace) {
         long now = clocks.monotonicNanos();
-        beginUntilNanos = Math.min(beginUntilNanos, now);
-        giveUpNanos = Math.min(giveUpNanos, now + grace.toNanos());
+        lastBegin.makeDue(now);
+        giveUp.set(now, Math.min(giveUp.nanosLeft(now), grace.toNanos()));
     }
 
     /// Changes the state under the lock, and wakes the workers that wait.
@@ -252,15 +253,15 @@ public final class LoadRun implements AutoCloseable {
         try {
             while (true) {
                 long now = clocks.monotonicNanos();
-                long end = gettingReady ? beginUntilNanos : giveUpNanos;
-                if (now - end >= 0) {
+                long left = (gettingReady ? lastBegin : giveUp).nanosLeft(now);
+                if (left == 0) {
                     return false;
                 }
                 boolean holds = gettingReady && held;
                 if (now - due >= 0 && !holds) {
                     return true;
                 }
-                changed.awaitNanos(holds ? end - now : Math.min(due - now, end - now));
+                changed.awaitNanos(holds ? left : Math.min(due - now, left));
             }
         } finally {
             lock.unlock();
@@ -358,7 +359,7 @@ public final class LoadRun implements AutoCloseable {
                 throws InterruptedException {
             for (int failures = 0;; failures++) {
                 long timeout =
-                        Math.clamp(giveUpNanos - clocks.monotonicNanos(), 1, options.requestTimeout.toNanos());
+                        Math.clamp(giveUp.nanosLeft(clocks.monotonicNanos()), 1, options.requestTimeout.toNanos());
                 tracker.bytesSent.addAndGet(export.body().remaining());
                 ClientSendResult answer = sender.send(export, timeout);
                 if (!(answer instanceof ClientSendResult.Again again)) {

@@ -8,6 +8,7 @@ import io.openwit.handoff.resend.ResendCheckpoint;
 import io.openwit.handoff.resend.ResendProgress;
 import io.openwit.model.Clocks;
 import io.openwit.model.CountText;
+import io.openwit.model.Deadline;
 import io.openwit.output.OutputConfig;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -26,7 +27,7 @@ public final class ResendProgressPrinter implements Resend.Listener {
     private final PrintWriter err;
     private final Optional<ProgressBar> bar;
     private final Clocks clocks;
-    private long shownAtNanos;
+    private final Deadline nextLine = new Deadline(0);
     private Optional<Resend> resend = Optional.empty();
     private long answeredRows;
 
@@ -60,7 +61,7 @@ public final class ResendProgressPrinter implements Resend.Listener {
 
     /// The loop that this reports on.
     public Resend begin(@Nullable ResendCheckpoint state) {
-        shownAtNanos = clocks.monotonicNanos();
+        nextLine.set(clocks.monotonicNanos(), PAUSE_NANOS);
         resend = Optional.of(new Resend(Optional.ofNullable(state), this));
         return resend.orElseThrow();
     }
@@ -90,9 +91,8 @@ public final class ResendProgressPrinter implements Resend.Listener {
     @Override
     public void passed(long amount, ResendProgress counts) {
         bar.ifPresent(shown -> shown.add(amount));
-        long now = clocks.monotonicNanos();
-        if (bar.filter(ProgressBar::isShown).isEmpty() && counts.batches() > 0 && now - shownAtNanos >= PAUSE_NANOS) {
-            shownAtNanos = now;
+        if (bar.filter(ProgressBar::isShown).isEmpty() && counts.batches() > 0
+                && nextLine.renewIfDue(clocks.monotonicNanos(), PAUSE_NANOS)) {
             out.println(source == Source.WAL_COPY
                     ? "answered " + CountText.count(counts.answered(), "batch") + " so far, "
                             + CountText.count(answeredRows, "row")
