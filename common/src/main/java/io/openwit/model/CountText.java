@@ -1,6 +1,8 @@
 package io.openwit.model;
 
-/// Writes a number with its noun for people: `1 row`, `2 batches`.
+import java.util.Locale;
+
+/// Writes a number for people, mostly with its noun: `1 row`, `2 batches`.
 public final class CountText {
     private CountText() {}
 
@@ -12,5 +14,10 @@ public final class CountText {
     /// For words that differ in more than the noun, such as `row was` and `rows were`.
     public static String count(long number, String singular, String plural) {
         return number + " " + (number == 1 ? singular : plural);
+    }
+
+    /// A number with its thousands set apart, in every locale as in `12,345`.
+    public static String grouped(long number) {
+        return String.format(Locale.ROOT, "%,d", number);
     }
 }

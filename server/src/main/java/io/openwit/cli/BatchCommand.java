@@ -2,6 +2,7 @@ package io.openwit.cli;
 
 import io.openwit.cli.client.AdminClient;
 import io.openwit.model.BatchId;
+import io.openwit.model.TextTable;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import java.io.PrintWriter;
@@ -20,7 +21,6 @@ import picocli.CommandLine.Parameters;
                 + " the newest batches.")
 final class BatchCommand extends AdminClientCommand {
     private static final int LISTED_BATCHES = 20;
-    private static final String COLUMNS = "%-36s %-16s %-8s %8s %10s  %s";
 
     private record Listing(List<Listed> batches) {}
 
@@ -58,12 +58,12 @@ final class BatchCommand extends AdminClientCommand {
     }
 
     private void list(Listing newest) {
-        printLine(COLUMNS.formatted("batch_id", "tenant", "signal", "rows", "duplicates", "state"));
+        TextTable table =
+                new TextTable().left("batch_id", "tenant", "signal").right("rows", "duplicates").left("state");
         for (Listed batch : newest.batches()) {
-            printLine(
-                    COLUMNS.formatted(batch.batchId(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(),
-                            batch.state()));
+            table.add(batch.batchId(), batch.tenant(), batch.signal(), batch.rows(), batch.duplicates(), batch.state());
         }
+        table.takeLines().forEach(this::printLine);
     }
 
     private static void print(String prefix, Map<?, ?> fields, PrintWriter out) {

@@ -11,6 +11,7 @@ import io.openwit.admin.console.health.KafkaLag;
 import io.openwit.admin.console.verdict.FlowPageResponse.Judgement;
 import io.openwit.admin.console.verdict.UnitFormat;
 import io.openwit.cli.client.AdminClient;
+import io.openwit.model.TextTable;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import io.openwit.process.TerminalEscaper;
@@ -29,8 +30,6 @@ import picocli.CommandLine.Option;
 final class ClusterCommand extends AdminClientCommand {
     static final String PATH = "/api/cluster";
 
-    private static final String FORM = "%-16s %-38s %-10s %6s %8s %7s  %-21s  %s";
-
     @Option(names = "--check",
             description = "Exit with 1 unless the cluster is healthy: if rows wait, a node is lost, an alarm needs"
                     + " attention, or an ingest node's backlog is not known. The alarm config-differs does not count.")
@@ -47,9 +46,10 @@ final class ClusterCommand extends AdminClientCommand {
     }
 
     private void print(ClusterPage.Members page, Set<String> slow) {
-        printLine(FORM.formatted("node", "roles", "state", "used", "waiting", "share", "admin address", "alarms"));
+        TextTable table = new TextTable().left("node", "roles", "state").right("used", "waiting", "share")
+                .left("admin address", "alarms");
         for (ClusterPage.Shown member : page.members()) {
-            printLine(FORM.formatted(
+            table.add(
                     member.node(),
                     String.join(",", member.roles()) + (member.node().equals(page.leader()) ? " (leads)" : ""),
                     slow.contains(member.node()) && !member.alive() ? "slow" : member.state(),
@@ -57,8 +57,9 @@ final class ClusterCommand extends AdminClientCommand {
                     member.waiting(),
                     member.sharePercent() + " %",
                     member.adminAddress(),
-                    String.join(",", member.alarms())).stripTrailing());
+                    String.join(",", member.alarms()));
         }
+        table.takeLines().forEach(this::printLine);
     }
 
     private void print(ClusterHealthPage.Page health) {

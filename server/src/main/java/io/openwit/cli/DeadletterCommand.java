@@ -8,6 +8,7 @@ import io.openwit.admin.api.DeadLetterCount;
 import io.openwit.admin.api.DeadLetterPages;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.deadletter.RedriveResult;
+import io.openwit.model.TextTable;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import io.openwit.process.TerminalEscaper;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -135,15 +137,12 @@ final class DeadletterCommand extends CommandGroup {
                     + " come first. The totals by topic and reason follow on standard error, and so do the other nodes"
                     + " that have dead letters.")
     static final class Ls extends NodesSubcommand {
-        private static final String FORM = "%-28s %-16s %-8s %8s  %-30s %s%n";
-        private static final String NODE = "%-16s ";
-
         @Option(names = "--limit", paramLabel = "N", defaultValue = "100",
                 description = "Dead letters of each kind, 1 to 1000. Default: ${DEFAULT-VALUE}")
         private int limit;
 
         private DeadLetterCount sum = new DeadLetterCount(0, true);
-        private boolean hasHeading;
+        private @Nullable TextTable table;
 
         @Override
         boolean runOn(Optional<String> node, AdminClient admin) throws CommandException, InterruptedException {
@@ -156,17 +155,19 @@ final class DeadletterCommand extends CommandGroup {
                 }
                 return true;
             }
-            if (!hasHeading) {
-                node.ifPresent(_ -> out.printf(NODE, "node"));
-                out.printf(FORM, "id", "tenant", "signal", "rows", "at", "place: reason");
-                hasHeading = true;
+            if (table == null) {
+                table = (node.isEmpty() ? new TextTable() : new TextTable().left("node"))
+                        .left("id", "tenant", "signal").right("rows").left("at", "place: reason");
             }
             for (Object deadLetter : deadLetters) {
                 Line of = AdminPageJson.as(Line.class, deadLetter);
-                node.ifPresent(name -> out.printf(NODE, name));
-                out.printf(FORM, known(of.id), known(of.tenant), known(of.signal), known(of.rows), known(of.at),
-                        of.output.map(name -> "output " + name + " at ").orElse("") + of.place() + ": " + of.reason);
+                String why =
+                        of.output.map(name -> "output " + name + " at ").orElse("") + of.place() + ": " + of.reason;
+                table.add(Stream.concat(node.stream(),
+                        Stream.of(known(of.id), known(of.tenant), known(of.signal), known(of.rows), known(of.at), why))
+                        .toArray());
             }
+            table.takeLines().forEach(out::println);
             out.flush();
             // Scripts take each line of the standard output for a dead letter.
             Totals totals = count(admin);

@@ -10,6 +10,7 @@ import io.openwit.model.CountText;
 import io.openwit.model.FailureText;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.model.TextTable;
 import io.openwit.output.WalReplay;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
@@ -219,20 +220,17 @@ final class WalCommand extends CommandGroup {
     }
 
     private static void print(Report report, PrintWriter out) {
-        String form = "%-20s %-16s %6s %16s %16s %8s %8s %10s %10s %7s %10s%n";
-        out.printf(
-                Locale.ROOT, form, "file", "node", "epoch", "first", "end", "groups", "batches", "rows", "duplicates",
-                "copies", "tail_bytes");
+        TextTable table = new TextTable().left("file", "node")
+                .right("epoch", "first", "end", "groups", "batches", "rows", "duplicates", "copies", "tail_bytes");
         long batches = 0;
         long rows = 0;
         for (SegmentReport segment : report.segments()) {
-            out.printf(
-                    Locale.ROOT, form, segment.file(), segment.node(), segment.epoch(), segment.first(), segment.end(),
-                    segment.groups(), segment.batches(), segment.rows(), segment.duplicates(), segment.copies(),
-                    segment.tailBytes());
+            table.add(segment.file(), segment.node(), segment.epoch(), segment.first(), segment.end(), segment.groups(),
+                    segment.batches(), segment.rows(), segment.duplicates(), segment.copies(), segment.tailBytes());
             batches += segment.batches() - segment.copies();
             rows += segment.rows();
         }
+        table.takeLines().forEach(out::println);
         out.printf(Locale.ROOT, "%s, %s, %s%n", CountText.count(report.segments().size(), "file"),
                 CountText.count(batches, "batch"), CountText.count(rows, "row"));
     }

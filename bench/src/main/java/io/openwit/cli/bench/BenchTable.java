@@ -1,5 +1,6 @@
 package io.openwit.cli.bench;
 
+import io.openwit.model.TextTable;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,14 +8,8 @@ import java.util.Locale;
 
 /// The results of a benchmark, line by line. A result with a target shows the target beside it. Not thread-safe.
 final class BenchTable {
-    private static final int MIN_FIGURE_WIDTH = 8;
-
     private final String title;
-    private final List<Line> lines = new ArrayList<>();
-
-    /// @param target empty if there is none
-    /// @param verdict empty if there is no target
-    private record Line(String what, String figure, String target, String verdict) {}
+    private final List<List<String>> lines = new ArrayList<>();
 
     BenchTable(String title) {
         this.title = title;
@@ -27,7 +22,7 @@ final class BenchTable {
 
     /// Adds a result. Without a [#target] it is a limit of the machine, or a value to compare with.
     BenchTable add(String what, String figure) {
-        lines.add(new Line(what, figure, "", ""));
+        lines.add(List.of(what, figure));
         return this;
     }
 
@@ -37,25 +32,15 @@ final class BenchTable {
 
     /// Gives the last result a target.
     void target(String target, boolean isReached) {
-        Line last = lines.removeLast();
-        lines.add(new Line(last.what, last.figure, target, isReached ? "reached" : "MISSED"));
+        List<String> last = lines.removeLast();
+        lines.add(List.of(last.get(0), last.get(1), target, isReached ? "reached" : "MISSED"));
     }
 
     void print(PrintWriter out) {
-        int whatWidth = lines.stream().mapToInt(line -> line.what.length()).max().orElse(1);
-        // Nothing follows a figure without a target, so a long one, such as an error, need not move the other columns.
-        int figureWidth = lines.stream()
-                .filter(line -> !line.target.isEmpty())
-                .mapToInt(line -> line.figure.length())
-                .reduce(MIN_FIGURE_WIDTH, Math::max);
-        int targetWidth = lines.stream().mapToInt(line -> line.target.length()).max().orElse(1);
-        String form = "%-" + whatWidth + "s   %-" + figureWidth + "s   %-" + Math.max(6, targetWidth) + "s   %s";
+        TextTable table = new TextTable().left("", "measured", "target", "");
+        lines.forEach(cells -> table.add(cells.toArray()));
         out.println(title);
-        out.println(format(form, "", "measured", "target", "").stripTrailing());
-        for (Line line : lines) {
-            out.println(format(form, line.what, line.figure, line.target, line.verdict)
-                    .stripTrailing());
-        }
+        table.takeLines().forEach(out::println);
         out.println();
         out.flush();
     }

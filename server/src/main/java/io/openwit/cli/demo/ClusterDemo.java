@@ -5,6 +5,7 @@ import static io.openwit.cli.demo.DemoCluster.INGEST_1;
 import static io.openwit.cli.demo.DemoCluster.INGEST_2;
 import static io.openwit.cli.demo.DemoCluster.STEP_LIMIT;
 import static io.openwit.cli.demo.DemoCluster.STORAGE;
+import static io.openwit.model.CountText.grouped;
 import static java.util.stream.Collectors.joining;
 
 import com.google.common.base.Stopwatch;
@@ -16,6 +17,7 @@ import io.openwit.cli.load.LoadOptions;
 import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.model.Signal;
+import io.openwit.model.TextTable;
 import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -140,14 +142,18 @@ public final class ClusterDemo {
 
     private void printWaits(List<LoadGeneratorReport> before, List<LoadGeneratorReport> during) {
         print("\nthe longest wait of a producer for its acknowledgement:");
-        print("%-6s %10s %17s %9s", "", "before", "in the failover", "retries");
+        TextTable table = new TextTable().left("").right("before", "in the failover", "retries").left("");
         for (int source = 0; source < during.size(); source++) {
             LoadGeneratorReport report = during.get(source);
-            print("%-6s %,7.0f ms %,14.0f ms %,9d%s", report.protocol().label(),
-                    before.get(source).latency().maxNanos() / 1e6, report.latency().maxNanos() / 1e6,
-                    report.total().requestsRetried(),
-                    report.protocol() == Protocol.KAFKA ? "   (the broker acknowledges)" : "");
+            table.add(report.protocol().label(), longestWait(before.get(source)), longestWait(report),
+                    grouped(report.total().requestsRetried()),
+                    report.protocol() == Protocol.KAFKA ? "(the broker acknowledges)" : "");
         }
+        print(table);
+    }
+
+    private static String longestWait(LoadGeneratorReport report) {
+        return grouped(Math.round(report.latency().maxNanos() / 1e6)) + " ms";
     }
 
     private void recover() throws CommandException, IOException, InterruptedException {
@@ -200,14 +206,15 @@ public final class ClusterDemo {
 
     private boolean printBalance() throws CommandException, InterruptedException {
         print("\nthe producers' rows, and those that SQL finds:");
-        print("%-6s %10s %14s %10s %8s %14s", "", "sent", "acknowledged", "stored", "lost", "stored twice");
+        TextTable table = new TextTable().left("").right("sent", "acknowledged", "stored", "lost", "stored twice");
         boolean isExact = true;
         for (Protocol source : Protocol.values()) {
             Balance rows = balance(source);
-            print("%-6s %,10d %,14d %,10d %,8d %,14d",
-                    source.label(), rows.sent(), rows.acknowledged(), rows.stored(), rows.lost(), rows.doubled());
+            table.add(source.label(), grouped(rows.sent()), grouped(rows.acknowledged()), grouped(rows.stored()),
+                    grouped(rows.lost()), grouped(rows.doubled()));
             isExact &= rows.isExact();
         }
+        print(table);
         print("\n%s",
                 isExact ? "every acknowledged row is stored exactly once" : "the counts do not agree: see the table");
         return isExact;
@@ -215,12 +222,15 @@ public final class ClusterDemo {
 
     /// Prints what the user needs to try other faults.
     public void printProcesses() throws IOException {
-        String columns = "%-9s %8s   %-24s %s";
-        print("\n" + columns, "", "pid", "console", "configuration, with the log beside it");
+        TextTable table =
+                new TextTable().left("").right("pid").left("console", "configuration, with the log beside it");
         for (DemoNodeProcess node : cluster.nodes()) {
-            print(columns, node.name, node.process().pid(), node.admin.url(), node.configuration);
+            table.add(node.name, node.process().pid(), node.admin.url(), node.configuration);
         }
-        print("%-9s %8s\n%-9s %8s", "Kafka", cluster.broker.process().pid(), "Postgres", cluster.postgresPid());
+        table.add("Kafka", cluster.broker.process().pid(), "", "");
+        table.add("Postgres", cluster.postgresPid(), "", "");
+        print("");
+        print(table);
         print("\nin another terminal:");
         print("  ./openwit query --config %s 'select count(*) from logs'", cluster.node(STORAGE).configuration);
         print("  kill -9 %d", cluster.node(INGEST_2).process().pid());
@@ -235,6 +245,10 @@ public final class ClusterDemo {
 
     private static double seconds(Stopwatch watch) {
         return watch.elapsed().toMillis() / 1e3;
+    }
+
+    private void print(TextTable table) {
+        table.takeLines().forEach(line -> print("%s", line));
     }
 
     private void print(String form, Object... values) {

@@ -1,5 +1,7 @@
 package io.openwit.cli.demo;
 
+import static io.openwit.model.CountText.grouped;
+
 import io.openwit.admin.console.verdict.OutputRowCounts;
 import io.openwit.cli.client.AdminClient;
 import io.openwit.cli.load.LoadCounts;
@@ -10,6 +12,7 @@ import io.openwit.cli.load.LoadOptions.Protocol;
 import io.openwit.cli.load.LoadRun;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.model.TextTable;
 import io.openwit.node.NodeRuntime;
 import io.openwit.process.CommandException;
 import io.openwit.source.kafka.broker.KafkaBrokerProcess;
@@ -301,13 +304,13 @@ public record Demo(
     private record Counted(long stored, long different) {}
 
     private void print(List<Books> books, List<LoadGeneratorReport> reports) {
-        String columns = "%-8s %12s %14s %12s %12s %8s %14s";
-        String numbers = "%-8s %,12d %,14d %,12d %,12d %,8d %,14d";
-        printLine(columns, "", "sent", "acknowledged", "stored", "duplicates", "lost", "stored twice");
+        TextTable table =
+                new TextTable().left("").right("sent", "acknowledged", "stored", "duplicates", "lost", "stored twice");
         for (Books book : books) {
-            printLine(numbers, book.signal().label(), book.sent(),
-                    book.acknowledged(), book.stored(), book.dropped(), book.lost(), book.twice());
+            table.add(book.signal().label(), grouped(book.sent()), grouped(book.acknowledged()), grouped(book.stored()),
+                    grouped(book.dropped()), grouped(book.lost()), grouped(book.twice()));
         }
+        table.takeLines().forEach(this::printLine);
         for (LoadGeneratorReport report : reports) {
             printLine("%s: %,.0f rows/s acknowledged, %s; p50 %.1f ms, p99 %.1f ms",
                     report.protocol().label(),
