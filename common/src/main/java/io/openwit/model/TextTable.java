@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 /// Aligns rows below their headings, for people. A column is as wide as its widest cell. Not thread-safe.
 public final class TextTable {
     /// No cell makes its column wider, so that one large value does not lengthen all lines.
-    static final int MAX_WIDTH = 200;
+    public static final int MAX_WIDTH = 200;
 
     private static final String GAP = "  ";
 
@@ -62,16 +62,22 @@ public final class TextTable {
         return lines;
     }
 
+    /// The line of a row that changes no width. A wider cell shifts the rest of the line.
+    public String line(List<String> cells) {
+        return IntStream.range(0, cells.size()).mapToObj(i -> columns.get(i).pad(cells.get(i)))
+                .collect(Collectors.joining(GAP)).stripTrailing();
+    }
+
+    /// A line of dashes, to stand below the headings.
+    public String rule() {
+        return line(columns.stream().map(column -> "-".repeat(column.width)).toList());
+    }
+
     private TextTable addColumns(boolean isRight, String... names) {
         for (String name : names) {
             columns.add(new Column(isRight, name.length()));
             headings.add(name);
         }
         return this;
-    }
-
-    private String line(List<String> cells) {
-        return IntStream.range(0, cells.size()).mapToObj(i -> columns.get(i).pad(cells.get(i)))
-                .collect(Collectors.joining(GAP)).stripTrailing();
     }
 }

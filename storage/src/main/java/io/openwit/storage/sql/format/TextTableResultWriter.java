@@ -1,6 +1,7 @@
 package io.openwit.storage.sql.format;
 
 import io.openwit.columnar.Column;
+import io.openwit.model.TextTable;
 import io.openwit.storage.sql.QueryResultSink;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,15 +20,9 @@ final class TextTableResultWriter implements QueryResultSink {
     /// The sample also ends at this size, because whole values can be large.
     static final int SAMPLE_CHARS = 1 << 20;
 
-    /// No column is wider, so that one large value does not lengthen all lines.
-    static final int MAX_WIDTH = 200;
-
     private final Appendable out;
     private final boolean cuts;
-    private final List<List<String>> sample = new ArrayList<>();
-    private List<Column> columns = List.of();
-    private boolean[] right = {};
-    private int[] widths = {};
+    private final TextTable table = new TextTable();
     private boolean sampling = true;
     private long sampleChars;
     private long rows;
@@ -41,14 +36,12 @@ final class TextTableResultWriter implements QueryResultSink {
 
     @Override
     public void columns(List<Column> names) {
-        columns = List.copyOf(names);
-        widths = new int[columns.size()];
-        right = new boolean[columns.size()];
-        for (int i = 0; i < widths.length; i++) {
-            widths[i] = columns.get(i).name().length();
-            right[i] =
-                    columns.get(i).type()
-                            .matches("U?(TINY|SMALL|BIG|HUGE)?INT(EGER)?|DOUBLE|FLOAT|DECIMAL.*+|INTERVAL");
+        for (Column column : names) {
+            if (column.type().matches("U?(TINY|SMALL|BIG|HUGE)?INT(EGER)?|DOUBLE|FLOAT|DECIMAL.*+|INTERVAL")) {
+                table.right(column.name());
+            } else {
+                table.left(column.name());
+            }
         }
     }
 
@@ -60,12 +53,12 @@ final class TextTableResultWriter implements QueryResultSink {
             cells.add(cell(value));
         }
         if (!sampling) {
-            writeLine(cells);
+            out.append(table.line(cells)).append('\n');
             return;
         }
-        sample.add(cells);
+        table.add(cells.toArray());
         sampleChars += cells.stream().mapToLong(String::length).sum();
-        if (sample.size() == SAMPLE_ROWS || sampleChars >= SAMPLE_CHARS) {
+        if (rows == SAMPLE_ROWS || sampleChars >= SAMPLE_CHARS) {
             writeSample();
         }
     }
@@ -80,36 +73,9 @@ final class TextTableResultWriter implements QueryResultSink {
 
     private void writeSample() throws IOException {
         sampling = false;
-        for (List<String> cells : sample) {
-            for (int i = 0; i < widths.length; i++) {
-                widths[i] = Math.max(widths[i], Math.min(cells.get(i).length(), MAX_WIDTH));
-            }
-        }
-        writeLine(columns.stream().map(Column::name).toList());
-        StringBuilder rule = new StringBuilder();
-        for (int i = 0; i < widths.length; i++) {
-            rule.append(i == 0 ? "" : "  ").repeat("-", widths[i]);
-        }
-        out.append(rule.append('\n'));
-        for (List<String> cells : sample) {
-            writeLine(cells);
-        }
-        sample.clear();
-    }
-
-    private void writeLine(List<String> cells) throws IOException {
-        StringBuilder line = new StringBuilder();
-        for (int i = 0; i < cells.size(); i++) {
-            String cell = cells.get(i);
-            int padding = Math.max(0, widths[i] - cell.length());
-            line.append(i == 0 ? "" : "  ");
-            if (right[i]) {
-                line.repeat(" ", padding).append(cell);
-            } else {
-                line.append(cell).repeat(" ", padding);
-            }
-        }
-        out.append(line.toString().stripTrailing()).append('\n');
+        List<String> lines = new ArrayList<>(table.takeLines());
+        lines.add(1, table.rule());
+        out.append(String.join("\n", lines)).append('\n');
     }
 
     private String cell(@Nullable Object value) {

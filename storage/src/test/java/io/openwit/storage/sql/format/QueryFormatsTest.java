@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.openwit.columnar.Column;
+import io.openwit.model.TextTable;
 import io.openwit.storage.RunningStorage;
 import io.openwit.storage.sql.QueryResultSink;
 import io.openwit.storage.sql.VisibleTenants;
@@ -161,7 +162,7 @@ class QueryFormatsTest {
         table.row(List.of("", "2"));
 
         assertThat(out.toString().lines().map(String::length))
-                .endsWith(TextTableResultWriter.SAMPLE_CHARS + 3, TextTableResultWriter.MAX_WIDTH + 3);
+                .endsWith(TextTableResultWriter.SAMPLE_CHARS + 3, TextTable.MAX_WIDTH + 3);
     }
 
     @Test
