@@ -18,15 +18,12 @@ import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
-import java.util.Set;
 
 /// Converts a body from the charset of its `Content-Type` to UTF-8.
 ///
-/// Source: the WHATWG Encoding Standard, for byte order marks that overrule a name.
+/// Source: the WHATWG Encoding Standard, for ISO-8859-1 as windows-1252, and for byte order marks that overrule a name.
 final class CharsetConverter {
-    /// Many HTTP clients name one of these charsets by default, whatever they send.
-    private static final Set<Charset> CLIENT_DEFAULTS = Set.of(ISO_8859_1, Charset.forName("windows-1252"));
-
+    private static final Charset WINDOWS_1252 = Charset.forName("windows-1252");
     private static final int PIECE_CHARS = 8 << 10;
 
     /// Stands for bytes that the charset does not define. The columns replace it by U+FFFD, and the client is told.
@@ -74,10 +71,11 @@ final class CharsetConverter {
         if (declared.name().contains("UTF-")) {
             return hasWideMark ? declared : withoutMark(declared, text, length);
         }
-        boolean isUtf8 = declared.equals(US_ASCII)
-                || (CLIENT_DEFAULTS.contains(declared) && Utf8.isWellFormed(text, 0, length));
+        Charset named = declared.equals(ISO_8859_1) ? WINDOWS_1252 : declared;
+        // Many HTTP clients name one of these charsets by default, whatever they send.
+        boolean isUtf8 = named.equals(US_ASCII) || (named.equals(WINDOWS_1252) && Utf8.isWellFormed(text, 0, length));
         boolean isRefused = hasWideMark || !BinaryBodyDetector.findNoise(text, 0, length, false).isEmpty();
-        return isUtf8 || isRefused ? UTF_8 : declared;
+        return isUtf8 || isRefused ? UTF_8 : named;
     }
 
     /// Finds the byte order of UTF-16 or UTF-32 by the zero bytes of ASCII. .NET writes little-endian without a mark,

@@ -211,7 +211,7 @@ class HttpBodiesTest {
     @CsvSource(delimiter = '|', textBlock = """
             charset=windows-1252       | windows-1252   | 5 € für Müller
             CHARSET="iso-8859-1"       | ISO-8859-1     | für Müller
-            charset=windows-1252       | windows-1252   | „5 €“
+            charset=ISO-8859-1         | windows-1252   | „5 €“
             charset=windows-1252       | UTF-8          | моя строка
             a=b; charset=shift_jis; c=d | Shift_JIS     | 支払いに失敗しました: ソ表
             charset=ISO-2022-JP        | ISO-2022-JP    | 支払い
@@ -234,10 +234,10 @@ class HttpBodiesTest {
     }
 
     @Test
-    void latin1ThatIsNoValidUtf8KeepsEachByte() throws Exception {
-        byte[] cut = Arrays.copyOf(utf8("моя строка"), 8);
+    void aBodyThatIsNoValidUtf8IsReadAsDeclared() throws Exception {
+        byte[] cut = Arrays.copyOf(utf8("für Mü"), 7);
 
-        post(TEXT + "; charset=ISO-8859-1", cut).storedSilently(new String(cut, ISO_8859_1));
+        post(TEXT + "; charset=ISO-8859-1", cut).storedSilently("fÃ¼r MÃ");
     }
 
     @Test
