@@ -199,7 +199,7 @@ class ParsedTextsTest extends ShapingFixture {
                 log("pin=4711 user=\"ann lee\" n=1"), log("pin=4711 msg=m"), log("pin=4711 user=ann n=x")));
 
         assertThat(rows).extracting("body").containsExactly("pin=<pin> user=\"<user>\" n=1", "m");
-        assertThat(rows + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x")
+        assertThat(withoutTimes(rows.toString()) + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x")
                 .doesNotContain("4711", "ann");
     }
 
@@ -219,7 +219,7 @@ class ParsedTextsTest extends ShapingFixture {
         List<Map<String, @Nullable Object>> rows = stored(request("shop", log(pair + " n=1"), log(pair + " n=x")));
 
         assertThat(rows).extracting("body").containsExactly(body + " n=1");
-        assertThat(rows + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x").doesNotContain("s3cr3t");
+        assertThat(withoutTimes(rows.toString()) + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x").doesNotContain("s3cr3t");
     }
 
     @ParameterizedTest

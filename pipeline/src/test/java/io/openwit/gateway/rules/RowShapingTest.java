@@ -80,7 +80,8 @@ class RowShapingTest extends ShapingFixture {
         String all = stored(request("shop", log("{" + fields + "}"), log("{\"msg\":\"m\"," + fields + "}"),
                 log("{\"n\":\"x\"," + fields + "}"))) + "" + stored(request("lb", log("pin 4711 is wrong")));
 
-        assertThat(all).contains("user=", "to=", "pin <pin> is wrong").doesNotContain("4711", "alice", "bob@");
+        assertThat(withoutTimes(all)).contains("user=", "to=", "pin <pin> is wrong")
+                .doesNotContain("4711", "alice", "bob@");
         assertThat(letters.kept).singleElement().extracting(letter -> new String(letter.value(), UTF_8)).asString()
                 .contains("user").doesNotContain("4711", "alice", "bob@");
     }

@@ -95,4 +95,9 @@ abstract class ShapingFixture {
         }
         return rows;
     }
+
+    /// The digits of the present time can contain those of a secret.
+    static String withoutTimes(String rows) {
+        return rows.replaceAll("time=\\d+", "");
+    }
 }
