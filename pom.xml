@@ -86,6 +86,8 @@
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.jit>
     <!-- The most test classes at a time; .mvn/test-forks gives a small machine fewer. -->
     <tests.forks.max>4</tests.forks.max>
+    <!-- Each further JVM has to warm up, so only the modules whose tests wait for half of their time take two. -->
+    <tests.forks.per.processor>1</tests.forks.per.processor>
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- A quiet build writes the output of the tests to files, and prints only what io.openwit.testing.BuildConsole does. -->
     <tests.quiet>true</tests.quiet>
@@ -541,6 +543,7 @@
                     <exec executable="sh" outputproperty="tests.forks" logError="true" failonerror="true">
                       <arg file="${root.directory}/.mvn/test-forks"/>
                       <arg value="${tests.forks.max}"/>
+                      <arg value="${tests.forks.per.processor}"/>
                     </exec>
                   </target>
                 </configuration>

@@ -9,6 +9,10 @@
     The jar that starts the program, the package, and the tests of whole nodes and of the documents
   </description>
 
+  <properties>
+    <tests.forks.per.processor>2</tests.forks.per.processor>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-server</artifactId><version>${project.version}</version>
