@@ -1,6 +1,5 @@
 package io.openwit.otlp.generate;
 
-
 /// The trace of a row, with the values that its log records and spans share. Holds one trace at a time. Not
 /// thread-safe.
 ///

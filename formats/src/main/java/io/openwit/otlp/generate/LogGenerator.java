@@ -2,7 +2,6 @@ package io.openwit.otlp.generate;
 
 import static io.openwit.otlp.generate.GeneratedTexts.utf8;
 
-
 /// Writes log records, with their fields from last to first. Not thread-safe.
 record LogGenerator(byte[] run, OtlpGenerator.Timeline timeline, RowRandom random, GeneratedTrace trace) {
     private static final int RECORD = 2;

@@ -219,7 +219,8 @@ class ParsedTextsTest extends ShapingFixture {
         List<Map<String, @Nullable Object>> rows = stored(request("shop", log(pair + " n=1"), log(pair + " n=x")));
 
         assertThat(rows).extracting("body").containsExactly(body + " n=1");
-        assertThat(withoutTimes(rows.toString()) + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x").doesNotContain("s3cr3t");
+        assertThat(withoutTimes(rows.toString()) + new String(letters.kept.getFirst().value(), UTF_8)).contains("n=x")
+                .doesNotContain("s3cr3t");
     }
 
     @ParameterizedTest
