@@ -100,7 +100,7 @@
     <hadoop.version>3.5.0</hadoop.version>
     <iceberg.version>1.12.0</iceberg.version>
     <jmh.version>1.37</jmh.version>
-    <jetty.version>12.1.17</jetty.version>
+    <jetty.version>12.1.16</jetty.version>
     <kafka.version>4.4.0</kafka.version>
     <!-- The stage `librdkafka` installs this version from conda-forge. It is the one in the image. -->
     <librdkafka.version>2.8.0</librdkafka.version>
