@@ -86,8 +86,6 @@
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Xms1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.jit>
     <!-- The most test classes at a time; .mvn/test-forks gives a small machine fewer. -->
     <tests.forks.max>4</tests.forks.max>
-    <!-- Each further JVM has to warm up, so only the modules whose tests wait for half of their time take two. -->
-    <tests.forks.per.processor>1</tests.forks.per.processor>
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <!-- A quiet build writes the output of the tests to files, and prints only what io.openwit.testing.BuildConsole does. -->
     <tests.quiet>true</tests.quiet>
@@ -353,11 +351,14 @@
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
-            <!-- The first stage of the tests. The module `distribution` runs the later ones. -->
+            <!-- The first stage of the tests. In a whole build, `distribution` runs the tests of all modules together, because
+                 separate runs warm up more JVMs and take half as long again. A module runs its own tests only in a partial
+                 build, as with -pl, which has no ninth project. -->
             <execution>
               <id>default-test</id>
               <phase>${tests.first.phase}</phase>
               <configuration>
+                <skip>${session.projects[8].modules.empty}</skip>
                 <excludedGroups>${tests.later} | (${tests.excluded})</excludedGroups>
               </configuration>
             </execution>
@@ -543,7 +544,6 @@
                     <exec executable="sh" outputproperty="tests.forks" logError="true" failonerror="true">
                       <arg file="${root.directory}/.mvn/test-forks"/>
                       <arg value="${tests.forks.max}"/>
-                      <arg value="${tests.forks.per.processor}"/>
                     </exec>
                   </target>
                 </configuration>

@@ -9,10 +9,6 @@
     The jar that starts the program, the package, and the tests of whole nodes and of the documents
   </description>
 
-  <properties>
-    <tests.forks.per.processor>2</tests.forks.per.processor>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-server</artifactId><version>${project.version}</version>
@@ -119,10 +115,18 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The later stages run the tests of all modules together, because each stage has to warm up its own JVMs. -->
+      <!-- Each stage runs the tests of all modules. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <dependenciesToScan><dependency>io.openwit:*:test-jar</dependency></dependenciesToScan>
+          <failIfNoSpecifiedTests>true</failIfNoSpecifiedTests>
+        </configuration>
         <executions>
+          <execution>
+            <id>default-test</id>
+            <configuration><skip>false</skip></configuration>
+          </execution>
           <execution>
             <id>wide</id>
             <phase>integration-test</phase>
@@ -131,7 +135,6 @@
               <skip>${tests.skip.wide}</skip>
               <groups>wide</groups>
               <failIfNoTests>true</failIfNoTests>
-              <dependenciesToScan><dependency>io.openwit:*:test-jar</dependency></dependenciesToScan>
               <systemPropertyVariables><openwit.stage>wide</openwit.stage></systemPropertyVariables>
             </configuration>
           </execution>
@@ -144,7 +147,6 @@
               <skip>${tests.skip.wide}</skip>
               <groups>librdkafka</groups>
               <failIfNoTests>true</failIfNoTests>
-              <dependenciesToScan><dependency>io.openwit:*:test-jar</dependency></dependenciesToScan>
               <reportsDirectory>${reports.directory}/librdkafka</reportsDirectory>
               <systemPropertyVariables>
                 <openwit.stage>librdkafka</openwit.stage>
@@ -167,7 +169,6 @@
               <excludedGroups>none</excludedGroups>
               <forkCount>1</forkCount>
               <failIfNoTests>true</failIfNoTests>
-              <dependenciesToScan><dependency>io.openwit:*:test-jar</dependency></dependenciesToScan>
               <reportsDirectory>${reports.directory}/timed</reportsDirectory>
               <systemPropertyVariables>
                 <openwit.stage>timed</openwit.stage>
@@ -222,7 +223,7 @@
           <groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope>
         </dependency>
 
-        <!-- The later stages and `bench` run the tests of all modules here, so they need those tests and their libraries. -->
+        <!-- The tests of all modules run here, so this module needs them and their libraries. -->
         <dependency>
           <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
           <scope>test</scope>
@@ -279,37 +280,6 @@
           <version>${project.version}</version><type>test-jar</type><scope>test</scope>
         </dependency>
       </dependencies>
-    </profile>
-    <profile>
-      <id>chosen</id>
-      <activation><property><name>test</name></property></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>chosen-test-has-run</id>
-                <phase>test</phase>
-                <goals><goal>run</goal></goals>
-                <configuration>
-                  <target>
-                    <fail message="no test matches ${test}">
-                      <condition>
-                        <resourcecount count="0">
-                          <fileset dir="${reports.directory}" includes="**/TEST-*.xml" erroronmissingdir="false">
-                            <date datetime="${maven.build.timestamp}" pattern="yyyy-MM-dd'T'HH:mm:ssX" when="after"/>
-                          </fileset>
-                        </resourcecount>
-                      </condition>
-                    </fail>
-                  </target>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <profile>
       <id>librdkafka</id>

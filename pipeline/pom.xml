@@ -7,10 +7,6 @@
   <artifactId>openwit-pipeline</artifactId>
   <description>The nine stages, from the sources to the handoff</description>
 
-  <properties>
-    <tests.forks.per.processor>2</tests.forks.per.processor>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-formats</artifactId><version>${project.version}</version>
