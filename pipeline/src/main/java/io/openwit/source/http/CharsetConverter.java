@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Utf8;
 import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.otlp.answer.BinaryBodyDetector;
@@ -71,15 +70,18 @@ final class CharsetConverter {
         if (declared.name().contains("UTF-")) {
             return hasWideMark ? declared : withoutMark(declared, text, length);
         }
-        Charset named = declared.equals(ISO_8859_1) ? WINDOWS_1252 : declared;
         // Many HTTP clients name one of these charsets by default, whatever they send.
-        boolean isUtf8 = named.equals(US_ASCII) || (named.equals(WINDOWS_1252) && Utf8.isWellFormed(text, 0, length));
-        boolean isRefused = hasWideMark || !BinaryBodyDetector.findNoise(text, 0, length, false).isEmpty();
-        return isUtf8 || isRefused ? UTF_8 : named;
+        boolean isWestern = declared.equals(ISO_8859_1) || declared.equals(WINDOWS_1252);
+        if (hasWideMark
+                || declared.equals(US_ASCII)
+                || (isWestern && BinaryBodyDetector.isMostlyUtf8(text, length))
+                || !BinaryBodyDetector.findNoise(text, 0, length, false).isEmpty()) {
+            return UTF_8;
+        }
+        return isWestern ? WINDOWS_1252 : declared;
     }
 
-    /// Finds the byte order of UTF-16 or UTF-32 by the zero bytes of ASCII. .NET writes little-endian without a mark,
-    /// and almost any bytes are valid UTF-16, so the declared name alone would store unreadable rows without an error.
+    /// Finds the byte order of UTF-16 or UTF-32 by the zero bytes of ASCII. .NET writes little-endian without a mark.
     private static Charset withoutMark(Charset declared, byte[] text, int length) throws CorruptBodyException {
         int[] zeros = new int[2];
         for (int i = 0; i < length; i++) {

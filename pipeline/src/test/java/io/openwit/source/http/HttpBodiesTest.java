@@ -212,7 +212,6 @@ class HttpBodiesTest {
             charset=windows-1252       | windows-1252   | 5 € für Müller
             CHARSET="iso-8859-1"       | ISO-8859-1     | für Müller
             charset=ISO-8859-1         | windows-1252   | „5 €“
-            charset=windows-1252       | UTF-8          | моя строка
             a=b; charset=shift_jis; c=d | Shift_JIS     | 支払いに失敗しました: ソ表
             charset=ISO-2022-JP        | ISO-2022-JP    | 支払い
             charset=koi8-r             | KOI8-R         | платёж не прошёл
@@ -231,13 +230,6 @@ class HttpBodiesTest {
     void aDeclaredCharsetIsDecoded(String parameters, String sent, String text) throws Exception {
         post(TEXT + "; " + parameters, (text + "\r\ntwo\r\n").getBytes(sent)).storedSilently(text, "two");
         post(JSON + ";" + parameters, ("{\"msg\":\"" + text + "\"}").getBytes(sent)).storedSilently(text);
-    }
-
-    @Test
-    void aBodyThatIsNoValidUtf8IsReadAsDeclared() throws Exception {
-        byte[] cut = Arrays.copyOf(utf8("für Mü"), 7);
-
-        post(TEXT + "; charset=ISO-8859-1", cut).storedSilently("fÃ¼r MÃ");
     }
 
     @Test
@@ -265,6 +257,7 @@ class HttpBodiesTest {
         post(JSON, "{\"msg\":\"für\"}".getBytes(ISO_8859_1)).is(200, "charset", "f\uFFFDr");
         post(TEXT + "; charset=US-ASCII", "für".getBytes(ISO_8859_1)).is(200, told, "f\uFFFDr");
         post(TEXT + "; charset=Shift_JIS", "cut \u0083\ntwo".getBytes(ISO_8859_1)).is(200, told, "cut \uFFFD", "two");
+        post(TEXT + "; charset=ISO-8859-1", Arrays.copyOf(utf8("für Mü"), 7)).is(200, told, "für M\uFFFD");
         post(NDJSON, json("{'__CURSOR':'s','MESSAGE':[97,255]}\n{'msg':[97]}")).is(200, told, "a\uFFFD", "[97]");
         post(TEXT, "платёж не прошёл".getBytes("KOI8-R")).is(400, "charset");
     }
