@@ -5,7 +5,6 @@ import io.openwit.columnar.bytes.Bytes;
 import io.openwit.encoding.ByteSink;
 import io.openwit.encoding.MalformedRequestException;
 import io.openwit.encoding.OtlpTags;
-import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Signal;
 import io.openwit.otlp.answer.EmptyRequestExplainer;
 import io.openwit.otlp.decode.RejectedRowCopier;
@@ -28,8 +27,7 @@ import java.util.zip.GZIPInputStream;
 /// A record is often rejected because its topic is configured for another format or signal, so only its content tells
 /// what it is.
 ///
-/// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [RequestBody#MAX_LAYERS], or cannot be
-///     searched
+/// @param value empty if it exceeds [#MAX_BYTES], [#MAX_CONTENT_BYTES] or [#MAX_LAYERS], or cannot be searched
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
     /// Longest redacted value. Hashes can be longer than the values that they replace.
@@ -38,7 +36,8 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
     /// A compressed value with more content is not kept, because it cannot be searched within bounded memory.
     private static final int MAX_CONTENT_BYTES = 4 << 20;
 
-    // As at the sources, which take no value with a larger window of zstd.
+    // As at the sources, which take no value with more layers of compression or a larger window of zstd.
+    private static final int MAX_LAYERS = 3;
     private static final int MAX_WINDOW_LOG = 23;
 
     private static final int PIECE_BYTES = 8 << 10;
@@ -59,7 +58,7 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
             return Optional.empty();
         }
         byte[] content = value;
-        for (int layers = 0; layers <= RequestBody.MAX_LAYERS && content.length <= MAX_CONTENT_BYTES; layers++) {
+        for (int layers = 0; layers <= MAX_LAYERS && content.length <= MAX_CONTENT_BYTES; layers++) {
             byte[] inner = uncompressed(content);
             if (inner.length == 0) {
                 // The rules cannot find secrets in Avro or MessagePack. With this encoding, printable Avro counts as
@@ -80,9 +79,6 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
 
     /// The content of a value in gzip or zstd, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
     /// Empty for any other value.
-    ///
-    /// Design note: the strict decompressor of the sources withholds the last bytes before a wrong checksum. A short
-    /// value would then count as not compressed, and keep its secrets.
     private static byte[] uncompressed(byte[] value) {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         InputStream packed = new ByteArrayInputStream(value);

@@ -5,7 +5,6 @@ import io.openwit.gateway.limits.BodyRejectedException;
 import io.openwit.gateway.limits.RequestBody;
 import io.openwit.model.Outcome.Rejected;
 import io.openwit.model.Outcome.Rejected.Cause;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -128,13 +127,11 @@ public final class BodyReader {
 
     /// As [#decompress], for the compressions that a body has without declaring them.
     public void unpack(RequestBody body) throws IOException, BodyRejectedException {
-        // Each layer replaces the bytes of the body, so that it has permits and is decompressed from an array.
-        RequestBodyCompression.unpack(new ByteArrayInputStream(body.array(), 0, body.length()), (compression, _) -> {
-            decompress(new Packing(compression, false), body);
-            return new ByteArrayInputStream(body.array(), 0, body.length());
-        });
-        if (isPacked(body)) {
-            throw new CorruptBodyException("the body is compressed more than " + RequestBody.MAX_LAYERS + " times");
+        for (int layers = 0; isPacked(body); layers++) {
+            if (layers == RequestBodyCompression.MAX_LAYERS) {
+                throw new CorruptBodyException("the body is compressed more than " + layers + " times");
+            }
+            decompress(new Packing(RequestBodyCompression.detect(body.array(), body.length()), false), body);
         }
     }
 

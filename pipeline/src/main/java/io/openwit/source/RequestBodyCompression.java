@@ -1,7 +1,6 @@
 package io.openwit.source;
 
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import io.openwit.gateway.limits.RequestBody;
 import io.openwit.gzip.Libdeflate;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -31,16 +30,12 @@ public enum RequestBodyCompression {
     /// long it holds its thread, and the garbage collector unless that is G1.
     public static final int MAX_WHOLE_BYTES = 1 << 21;
 
+    /// Most compressions that are undone without being declared, one within the other.
+    public static final int MAX_LAYERS = 3;
+
     private static final RequestBodyCompression[] ALL = values();
 
     private final List<String> labels;
-
-    /// Undoes one compression for [#unpack], within the caller's limits.
-    @FunctionalInterface
-    public interface Step<E extends Exception> {
-        /// @return the content, in a stream that supports [InputStream#mark]
-        InputStream undo(RequestBodyCompression compression, InputStream packed) throws IOException, E;
-    }
 
     RequestBodyCompression(String... labels) {
         this.labels = List.of(labels);
@@ -71,24 +66,6 @@ public enum RequestBodyCompression {
             return GZIP;
         }
         return start == 0x28B52FFD || (start & 0xF0FFFFFF) == 0x502A4D18 ? ZSTD : IDENTITY;
-    }
-
-    /// Undoes the compressions that [#detect] finds, one within the other. After [RequestBody#MAX_LAYERS] of them, the
-    /// result may still be compressed.
-    ///
-    /// @param in supports [InputStream#mark]
-    public static <E extends Exception> InputStream unpack(InputStream in, Step<E> step) throws IOException, E {
-        InputStream content = in;
-        for (int layer = 0; layer < RequestBody.MAX_LAYERS; layer++) {
-            content.mark(Integer.BYTES);
-            RequestBodyCompression compression = detect(ByteBuffer.wrap(content.readNBytes(Integer.BYTES)));
-            content.reset();
-            if (compression == IDENTITY) {
-                break;
-            }
-            content = step.undo(compression, content);
-        }
-        return content;
     }
 
     /// Returns the decompressed bytes of `in`, in limited memory. Closing the stream frees native memory and closes

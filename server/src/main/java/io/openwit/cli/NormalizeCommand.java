@@ -30,7 +30,6 @@ import io.openwit.process.ExitCode;
 import io.openwit.process.SystemClocks;
 import io.openwit.source.CorruptBodyException;
 import io.openwit.source.RequestBodyCompression;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -96,7 +95,7 @@ final class NormalizeCommand extends Subcommand {
         TenantId owner = checked(() -> new TenantId(tenant));
         Optional<Signal> asked = checked(() -> Optional.ofNullable(signal).map(Signal::ofLabel));
         int maxBytes = Math.toIntExact(GatewayConfigFactory.largestRequest(config));
-        byte[] request = input.toString().equals("-") ? read(System.in, maxBytes) : readFile(maxBytes);
+        byte[] request = input.toString().equals("-") ? read(System.in, maxBytes, 0) : readFile(maxBytes);
         Optional<Signal> found = isText ? Optional.empty() : signalOf(request);
         Signal kind = asked.or(() -> found).orElse(Signal.LOGS);
         RequestEncoding encoding = kind == Signal.LOGS && found.isEmpty() ? ofLines(request) : RequestEncoding.JSON;
@@ -125,31 +124,28 @@ final class NormalizeCommand extends Subcommand {
 
     private byte[] readFile(int maxBytes) throws CommandException {
         try (InputStream in = Files.newInputStream(input)) {
-            return read(in, maxBytes);
+            return read(in, maxBytes, 0);
         } catch (IOException e) {
             throw CommandException.usage("the input cannot be read: " + FailureText.of(e), e);
         }
     }
 
     /// Reads a request, and undoes the compressions that its first bytes show.
-    private static byte[] read(InputStream in, int maxBytes) throws CommandException, IOException {
-        try {
-            return RequestBodyCompression.unpack(inMemory(in, maxBytes),
-                    (compression, packed) -> inMemory(compression.decompress(packed), maxBytes)).readAllBytes();
+    ///
+    /// @param layers the number of compressions that have been undone
+    private static byte[] read(InputStream in, int maxBytes, int layers) throws CommandException, IOException {
+        byte[] request = in.readNBytes(maxBytes + 1);
+        if (request.length > maxBytes) {
+            throw CommandException.failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");
+        }
+        RequestBodyCompression compression = RequestBodyCompression.detect(request, request.length);
+        if (compression == RequestBodyCompression.IDENTITY || layers == RequestBodyCompression.MAX_LAYERS) {
+            return request;
+        }
+        try (InputStream content = compression.decompress(request, request.length)) {
+            return read(content, maxBytes, layers + 1);
         } catch (CorruptBodyException e) {
             throw CommandException.failed("the request is rejected: " + e.reason());
-        }
-    }
-
-    /// Reads all bytes of a stream, and closes it.
-    private static InputStream inMemory(InputStream in, int maxBytes) throws CommandException, IOException {
-        try (in) {
-            byte[] bytes = in.readNBytes(maxBytes + 1);
-            if (bytes.length > maxBytes) {
-                throw CommandException
-                        .failed("the request has more than " + maxBytes + " bytes, the limit of the gateway");
-            }
-            return new ByteArrayInputStream(bytes);
         }
     }
 

@@ -21,9 +21,6 @@ public final class RequestBody implements AutoCloseable {
     /// Most bytes that are reserved because of an announced length.
     public static final int MAX_EXPECTED_BYTES = 1 << 20;
 
-    /// Most compressions that are undone without being declared, one within the other.
-    public static final int MAX_LAYERS = 3;
-
     /// Most bytes of one read, unless the stream has announced more. Limits the time in a native decompressor.
     private static final int READ_BYTES = 1 << 18;
 

@@ -7,12 +7,12 @@ import io.openwit.encoding.ByteSink;
 import io.openwit.otlp.answer.BinaryBodyDetector;
 import io.openwit.source.RequestBodyCompression;
 import io.openwit.system.OperatingSystem;
-import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.PushbackInputStream;
 import java.io.Reader;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -63,14 +63,20 @@ public record ImportInput(String label, Optional<String> name, long bytes, Insta
     ///
     /// @throws IOException the content is no text
     static InputStream text(InputStream raw) throws IOException {
-        InputStream in = RequestBodyCompression.unpack(new BufferedInputStream(raw),
-                (compression, packed) -> new BufferedInputStream(compression.decompress(packed)));
-        in.mark(SAMPLE_BYTES);
-        byte[] start = in.readNBytes(SAMPLE_BYTES);
-        in.reset();
-        InputStream text = inUtf8(in, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
-        String sample = new String(start, StandardCharsets.ISO_8859_1);
-        return sample.strip().contains("\r") && !sample.contains("\n") ? withLineFeeds(text) : text;
+        InputStream in = raw;
+        for (int layer = 0;; layer++) {
+            byte[] start = in.readNBytes(SAMPLE_BYTES);
+            PushbackInputStream whole = new PushbackInputStream(in, SAMPLE_BYTES);
+            whole.unread(start);
+            RequestBodyCompression compression = RequestBodyCompression.detect(start, start.length);
+            if (compression == RequestBodyCompression.IDENTITY || layer == RequestBodyCompression.MAX_LAYERS) {
+                InputStream text =
+                        inUtf8(whole, Arrays.copyOf(start, start.length + ByteSink.SLACK_BYTES), start.length);
+                String sample = new String(start, StandardCharsets.ISO_8859_1);
+                return sample.strip().contains("\r") && !sample.contains("\n") ? withLineFeeds(text) : text;
+            }
+            in = compression.decompress(whole);
+        }
     }
 
     /// For a file whose lines end with a carriage return alone.
