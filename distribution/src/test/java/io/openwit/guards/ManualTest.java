@@ -92,6 +92,14 @@ class ManualTest {
                 .contains("\nmvn " + options + "\n", "target/light/openwit-VERSION.tar.gz");
     }
 
+    @Test
+    void theBuildOfTheImageGetsEachModule() throws IOException {
+        List<String> copied = Files.readAllLines(Path.of(".dockerignore"));
+
+        assertThat(Modules.names()).isNotEmpty()
+                .allSatisfy(module -> assertThat(copied).contains("!" + module + "/pom.xml", "!" + module + "/src/main"));
+    }
+
     /// Sends one request of rows that are recognised one by one, as spans are.
     private static long duplicates(SteppedNode node, String... rows) {
         SteppedNode.Call call = node.offer(TestBatches.parts(List.of(new TestBatches.Part(true, true, rows))));
