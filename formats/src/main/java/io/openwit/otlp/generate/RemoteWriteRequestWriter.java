@@ -49,7 +49,6 @@ public final class RemoteWriteRequestWriter {
         return out.copy();
     }
 
-    /// Ten names with their values, sorted by name.
     /// The bytes in which a request has the time of a sample.
     public static byte[] encodeTime(Instant time) {
         ReverseProtobufWriter millis = new ReverseProtobufWriter(Long.BYTES);
@@ -57,6 +56,7 @@ public final class RemoteWriteRequestWriter {
         return millis.copy();
     }
 
+    /// Ten names with their values, sorted by name.
     private static List<String> labels(int series) {
         int target = series / SERIES_PER_TARGET;
         int metric = series % SERIES_PER_TARGET / SERIES_PER_METRIC;

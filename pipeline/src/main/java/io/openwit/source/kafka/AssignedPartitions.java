@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 /// The client polls for a paused partition as well, or the group would take the partition away. Records that come
 /// during a pause are dropped and read again.
 final class AssignedPartitions {
-    /// Operators know the warning of this class under the name of [StartOffsetChooser].
     private static final Logger LOG = Logger.getLogger(AssignedPartitions.class.getName());
 
     private static final Duration UNREADABLE_PAUSE = Duration.ofSeconds(1);

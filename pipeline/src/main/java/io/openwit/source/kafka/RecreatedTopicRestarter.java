@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 /// does not tell consumers about this. They would go on at the old offset, in the middle of other records. Not
 /// thread-safe.
 final class RecreatedTopicRestarter {
-    /// Operators know the warning of this class under the name of [StartOffsetChooser].
     private static final Logger LOG = Logger.getLogger(RecreatedTopicRestarter.class.getName());
 
     private static final long CHECK_NANOS = 5_000_000_000L;

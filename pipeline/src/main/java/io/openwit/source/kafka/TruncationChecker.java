@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 /// Asks whether the partitions in the phase [CheckingTruncation] have lost their end, and returns them to the
 /// [StartOffsetChooser]. One query at a time runs in the background, because it can take seconds. Not thread-safe.
 final class TruncationChecker {
-    /// Operators know the warning of this class under the name of [StartOffsetChooser].
     private static final Logger LOG = Logger.getLogger(TruncationChecker.class.getName());
 
     /// After this many failed lookups, a partition is read even if the brokers do not say whether it was truncated.
