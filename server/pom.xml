@@ -23,9 +23,6 @@
     <!-- The charts of the console -->
     <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><scope>runtime</scope></dependency>
 
-    <!-- The profile `bench` -->
-    <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
-
     <!-- Fixtures of tests -->
     <dependency>
       <groupId>io.openwit</groupId><artifactId>openwit-common</artifactId>

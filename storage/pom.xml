@@ -46,6 +46,8 @@
     <dependency>
       <groupId>org.eclipse.jetty.ee11</groupId><artifactId>jetty-ee11-servlet</artifactId><scope>test</scope>
     </dependency>
+    <!-- The profile `bench` -->
+    <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><scope>test</scope></dependency>
 
     <!-- Fixtures of tests -->
     <dependency>
