@@ -1,4 +1,14 @@
-# A data source for the stored rows. Copy this file to Grafana's provisioning/datasources, and see docs/monitoring.md.
+# A data source for the dashboard rows.json, which shows the logs, errors and latency of one tenant.
+#
+# 1. Install Grafana's plugin yesoreyeram-infinity-datasource.
+# 2. Copy this file to Grafana's directory provisioning/datasources, and enter the address of the admin port of a node
+#    that stores rows. If Grafana runs on another machine, open that port; see docs/security.md#the-admin-port.
+# 3. Run `openwit token create --tenant shop --read-only --file FILE`, where FILE is the node's tokens file. Put the
+#    token into Grafana's environment variable OPENWIT_TOKEN. Never use the operator's token, which can erase data.
+# 4. Restart Grafana, and import rows.json.
+#
+# If a query's answer may be incomplete, its panel shows the HTTP status 409 instead of the data. To see the cause, run
+# the same query with `openwit query`.
 apiVersion: 1
 datasources:
   - name: OpenWit rows

@@ -1,4 +1,9 @@
 // Finds the rows of a search in one view, from the newest slice of time to the oldest.
+//
+// A slice has up to about two million rows. Rows that arrive in a slice after its turn appear in the next search.
+//
+// In a lake, the files of one slice must fit into `lake.query_cache_bytes`. A file counts for all time between its
+// oldest and its newest row, so a sender whose clock is wrong by hours needs a cache for as many hours of rows.
 
 import * as api from './api.js';
 import {LOG_COLUMNS} from './parts.js';

@@ -11,6 +11,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /// Makes the [BacklogPool] of a node or a command. Its threads begin with the first tasks, and end when they are idle.
+///
+/// On Linux these threads have a lower priority, so that clients get their answers first. The outputs use the pool only
+/// if it has at least two threads, and storage only for files of 8,192 rows or more.
 public final class BacklogThreads {
     /// On a full processor, Linux gives such a thread a third of the time of a thread that answers clients. With a much
     /// smaller share, a long burst of requests would make the outputs leave gaps.

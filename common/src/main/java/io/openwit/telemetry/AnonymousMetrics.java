@@ -24,6 +24,10 @@ import java.util.stream.Collectors;
 ///
 /// The series of all tenants are summed, and so are those of the topics that are not shared. An output that is not
 /// shared gets a number in place of its name, because its ages and its thread's times have no meaningful sum.
+///
+/// A topic is not shared if its rule or name gives a tenant, if it has `require_token`, or if its pattern has
+/// `from_header`. An output is not shared if it has `tenants`, and its number can change at a restart. A tenant's token
+/// and a wrong token get these metrics too.
 public final class AnonymousMetrics {
     /// The value of the label `tenant` or `topic` in a sum. No tenant and no topic can have this name.
     private static final String SUM = "(all)";

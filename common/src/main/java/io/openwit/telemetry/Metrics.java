@@ -116,7 +116,9 @@ public final class Metrics {
 
     public final Counter rowsReceived = counter(
             "openwit_rows_received_total", "rows",
-            "Rows that the gateway has decoded, rejected ones included",
+            "Rows that the gateway has decoded, again with each retry or redrive. Each also counts as exactly one of"
+                    + " accepted, duplicate, discarded, rejected, refused or in flight; a scrape is not atomic, so"
+                    + " under load the sum can be slightly off",
             TENANT, SIGNAL, SOURCE);
     public final Counter rowsAccepted = counter(
             "openwit_rows_accepted_total", "rows",
@@ -368,11 +370,13 @@ public final class Metrics {
             FOLLOWER);
     public final Gauge followerLagRows = gauge(
             "openwit_follower_lag_rows", "rows",
-            "Rows in the WAL that a reader has not processed, without duplicates",
+            "Rows in the WAL that a reader has not processed, without duplicates, but with the rows that it does not"
+                    + " select; can be inexact after a restart and beyond 4,096 batches",
             FOLLOWER);
     public final Gauge followerOldestSeconds = gauge(
             "openwit_follower_oldest_seconds", "seconds",
-            "Time since the oldest row of a WAL reader's backlog arrived in the WAL; 0 without a backlog",
+            "Time since the oldest row of a WAL reader's backlog arrived in the WAL; 0 without a backlog. It grows"
+                    + " while a reader is stuck, even without traffic",
             FOLLOWER);
     public final Counter followerRows = counter(
             "openwit_follower_rows_total", "rows",

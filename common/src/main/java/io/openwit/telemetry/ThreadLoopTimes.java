@@ -10,6 +10,19 @@ import java.util.function.Consumer;
 ///
 /// A loop is busy in a step and idle while it waits for work. A stepper calls [#enter] where that is not true. The
 /// present state counts up to each sample, so a step that hangs shows while it hangs.
+///
+/// The time of a thread's own disk writes counts as busy. Only these threads can be blocked:
+///
+/// | thread | is blocked while |
+/// |---|---|
+/// | `gateway-N` | it waits for its turn to read a heavy request |
+/// | `kafka` | it waits for answers, a partition is paused, or the brokers fail |
+/// | `wal-writer` | the WAL has no room |
+/// | `copy`, `metastore` | it waits for the bucket, or for Postgres |
+/// | `handoff`, `output:NAME` | the destination takes no more, an answer takes over 0.1 s, or a retry is pending |
+/// | `archive` | it waits for room, or to retry a write |
+/// | `storage-lander` | earlier rows are not yet in Parquet, or a write has failed |
+/// | `wal-keeper`, `storage-parquet` | it waits to retry its work |
 public final class ThreadLoopTimes {
     private static final State[] STATES = State.values();
 

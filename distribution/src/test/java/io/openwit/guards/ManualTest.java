@@ -42,7 +42,7 @@ class ManualTest {
     @Test
     void aNodeDropsEqualSpansForAnHourWithTheShortWindowOfTheManual(@TempDir Path data) throws Exception {
         Matcher example = Pattern.compile("equal request of spans for an hour, even with `(\\w+): (\\d+)`")
-                .matcher(Files.readString(Path.of("docs/reference/duplicates.md")));
+                .matcher(Files.readString(Path.of("docs/guarantees.md")));
         assertThat(example.find()).as("the manual's example").isTrue();
         List<String> sets =
                 List.of("processing." + example.group(1) + "=" + example.group(2), "processing.wal.segment_bytes=8MiB");

@@ -54,7 +54,7 @@ class TidyTest {
     /// The cases that hold for all sources. Those of Arrow rows follow them.
     private static final int BAD_INPUTS = 49;
 
-    /// A line of `docs/durability.md` with a guarantee: a bold sentence, a list item, or a table row below the header.
+    /// A line of `docs/guarantees.md` with a guarantee: a bold sentence, a list item, or a table row below the header.
     private static final Pattern GUARANTEE = Pattern.compile("(?m)^(\\*\\*|- |\\| ).*$(?!\\n\\|-)");
 
     private static final Pattern STRING_LITERAL = Pattern.compile("\"([^\"]+)\"");
@@ -177,7 +177,7 @@ class TidyTest {
 
     @Test
     void everyGuaranteeHasATest() {
-        String section = read(DOCS.resolve("durability.md")).split("\n## Guarantees\n", 2)[1].split("\n## ", 2)[0];
+        String section = read(DOCS.resolve("guarantees.md")).split("\n## Guarantees\n", 2)[1].split("\n## ", 2)[0];
         List<String> guarantees = GUARANTEE.matcher(section).results().map(MatchResult::group).toList();
         Set<String> quotes = testClassesByValue(Guarantee.class).keySet();
 

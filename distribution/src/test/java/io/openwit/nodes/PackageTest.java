@@ -42,7 +42,7 @@ class PackageTest {
         assertThat(home.resolve("examples/java/src/main/java/Exporter.java")).isRegularFile();
         assertThat(home.resolve("examples/python/../../src/main/proto/openwit/bulk/v1/bulk.proto")).isRegularFile();
         assertThat(home.resolve("examples/python/index_logs.py")).isRegularFile();
-        assertThat(home.resolve("docs/durability.md")).isRegularFile();
+        assertThat(home.resolve("docs/guarantees.md")).isRegularFile();
         assertThat(nativeLibraries(home.resolve("lib")))
                 .isNotEmpty()
                 .allMatch(name -> name.matches(System.getProperty("os.arch").equals("amd64") ? AMD64 : ARM64));

@@ -33,7 +33,10 @@ final class SpansPage implements Page {
         return new PageText("Spans", "Stage.java and StageSpanAttribute.java")
                 .paragraph("""
                         A node sends spans about its own work to `observability.tracing.endpoint`, if that is set.
-                        [Tracing](tracing.md) says which requests and batches are traced.
+                        A traced request becomes a child of the client's `traceparent` if that is sampled, and otherwise links to it.
+                        A batch is traced if it has rows of a traced request, and up to 32 links in a span connect the two traces.
+                        If the gateway does not trace, other nodes sample batches of logs and metrics by their own ratio, and those traces have no root.
+                        The node traces neither redrives nor requests with its own spans, and drops spans rather than delay requests.
                         Their resource has `service.name` `openwit`, and the node's id as `service.instance.id`.
 
                         | trace | root | children of the root |

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// After a stall, an abandoned attempt may be read later than its retry. It then borrows the name of that retry.
 /// Synchronised on itself.
+///
+/// The gateway sees no failure if the connection breaks after the answer is written, if a proxy keeps the connection
+/// open, or if the client has pipelined another request.
 final class ExpectedRetries {
     /// Most remembered requests; beyond it, the oldest one is forgotten. Each takes about 200 bytes.
     static final int MAX_REQUESTS = 1 << 16;

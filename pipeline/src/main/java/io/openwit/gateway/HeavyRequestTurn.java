@@ -7,6 +7,8 @@ import java.util.concurrent.Semaphore;
 /// A worker's turn to read a heavy request, whose rows need more memory than [GatewayConfig#WORKER_BYTES] allows for.
 /// The size of a request does not show that, because tiny rows grow a hundredfold. So the worker pauses in the middle
 /// of such a request until it has a turn, and counts as blocked. Owned by one worker.
+///
+/// A request is heavy if its rows take more than 12 MiB in columns. The gateway has one turn for every eight workers.
 final class HeavyRequestTurn {
     private static final int WORKERS_FOR_A_TURN = 8;
 

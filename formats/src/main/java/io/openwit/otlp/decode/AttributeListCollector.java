@@ -179,7 +179,8 @@ final class AttributeListCollector {
         return 0;
     }
 
-    /// Identifies each row whose list has a usable `log.record.uid`.
+    /// Identifies each row whose list has a usable `log.record.uid`. A uid that `set` or `rename` has created does not
+    /// count, nor does a uid in a Kafka record or in a dead letter that was kept without its secrets.
     void identifyByUid(RowBlockCollector rows) {
         for (int g = 0; g < table.groupCount; g++) {
             SameKeyAttributeLists group = table.groups[g];

@@ -22,6 +22,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// A worker needs more while it reads a request: for its protobuf, and for its columns. The workers take that from
 /// their own *work memory* first, and then from the buffer for requests.
 ///
+/// A request that finds too little memory is throttled. A request that would find too little on an idle node is
+/// rejected as too large. A larger `processing.buffer.max_size_bytes` enlarges the heap and the work memory too.
+///
 /// Thread-safe. A share is checked and taken under one lock; otherwise a flood on several threads would pass the check
 /// several times and leave no room for other tenants.
 public final class MemoryPermits {

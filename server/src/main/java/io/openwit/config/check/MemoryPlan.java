@@ -34,6 +34,21 @@ import java.util.stream.IntStream;
 /// How the memory of a node is shared out. Each part has a limit, and their sum has to fit in `memory.max_memory_gb`.
 /// Limits that the configuration does not set are chosen so that they fit.
 ///
+/// The sizes are upper bounds: the heap starts at 64 MiB, and shrinks again after a burst. Each output needs heap for
+/// its `max_in_flight_bytes` plus 12 MiB, and all outputs share another 32 MiB. A `max_request_bytes` above the default
+/// adds twice the difference. Each processor beyond two needs 48 MiB of heap, and each backlog thread 24 MiB for the
+/// outputs and as much for storage.
+///
+/// The parts `jvm`, `buffers`, `kafka`, `postgres` and `lake` are allowances that are not enforced. A node can also
+/// exceed its plan in these cases:
+///
+/// - `-Xmx` in `OPENWIT_JAVA_OPTS` is larger than planned. The node then starts with a warning.
+/// - A file that another engine wrote to the lake takes up to 256 MiB when a tenant's rows are deleted, and 128 MiB in
+///   `lake repair`.
+/// - Queries take up to 64 MiB more on a full disk, and decompression briefly takes memory outside the heap.
+/// - A stalled connection holds up to 16 KiB over HTTP/2, and about 40 KiB over gRPC.
+/// - A gateway holds up to 16 MiB for each ingest node that does not read its batches.
+///
 /// @param ceilingBytes most memory that the node may take
 /// @param parts limit of each part in bytes, in the order in which the log shows them
 /// @param dedupRows capacity of the dedup window for rows

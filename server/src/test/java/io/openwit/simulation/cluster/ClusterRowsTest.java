@@ -91,7 +91,7 @@ class ClusterRowsTest {
 
     @Test
     void theDocumentListsExactlyTheCasesThatTheOracleExcuses() throws IOException {
-        String page = Files.readString(Path.of("docs/reference/duplicates.md"));
+        String page = Files.readString(Path.of("docs/guarantees.md"));
         String section = page.split("(?m)^## When a row is stored twice$", 2)[1].split("(?m)^## ", 2)[0];
 
         List<String> listed = CASE.matcher(section).results().map(found -> found.group(1)).toList();

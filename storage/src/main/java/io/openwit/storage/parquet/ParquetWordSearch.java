@@ -17,6 +17,10 @@ import org.apache.parquet.format.Type;
 
 /// Looks for words in the text pages of a Parquet file, without decoding rows. That takes a fraction of a query's time.
 ///
+/// Storage skips a file if one of the words occurs nowhere in it, so common words rule out few files. Storage skips
+/// nothing for a tenant in a lake, or for a file whose rows are late by more than a slice of the search; a rare word
+/// then takes two to four times as long.
+///
 /// @param fromNanos the first time of the rows that count, and `toNanos` the last
 /// @param hasTime asked before each row group
 public record ParquetWordSearch(List<CaselessWord> words, Signal signal, long fromNanos, long toNanos,

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A search of a week takes minutes, so it has [Step]s, between which the caller can show progress or give up.
 /// Owned by one thread, and used for one step.
+///
+/// The margin around a trace is one minute at 10,000 rows/s, and a small storage is searched completely. The search
+/// misses rows beyond a longer pause, unless the caller asks for the whole time.
 public final class TraceLocator {
     private static final long STEP_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long HOUR_SECONDS = Duration.ofHours(1).toSeconds();

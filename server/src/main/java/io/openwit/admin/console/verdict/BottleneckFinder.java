@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
 /// The first rule that applies gives the sentence. A stage that is held up blocks the stages before it, so the rules go
 /// from the end of the write path to its beginning, and the culprit is the last stage that has a problem of its own.
 /// The advisors add which limit holds that stage back.
+///
+/// Advice raises no alarm, and changes neither readiness nor `cluster --check`. A tenant's token gets no advice, and
+/// the advice that travels to other nodes names no tenant. The advisors never suggest `sync_on_write: false`, because a
+/// power cut would then lose acknowledged rows.
 final class BottleneckFinder {
     /// A stage is saturated from this share of busy time on.
     static final double SATURATED = 0.85;

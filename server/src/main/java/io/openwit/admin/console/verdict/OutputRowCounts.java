@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// @param accepted the sum of `sent`, `rejected` and `leftOut`; the backlog and the skipped rows are not among them
 /// @param leftOut by the first key of the output that leaves a row out
 /// @param sentPerSecond null if it is not known
-/// @param inGaps at most this many rows wait for a backfill, also from earlier starts
+/// @param inGaps at most this many rows wait for a backfill, also from earlier starts; the count lacks batches whose
+///     headers are damaged, and gaps that were recorded without a count
 public record OutputRowCounts(long accepted, long sent, long rejected, Map<String, Long> leftOut,
         @Nullable Double sentPerSecond, long inGaps) {
     public static OutputRowCounts of(Metrics metrics, String output, @Nullable Double sentPerSecond) {
