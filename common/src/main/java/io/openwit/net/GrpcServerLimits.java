@@ -22,6 +22,9 @@ import java.util.function.BiFunction;
 
 /// The limits that all gRPC servers share.
 ///
+/// A client that sends more than 100 frames a second without a request, or more than 16 KiB of compressed headers, gets
+/// GOAWAY.
+///
 /// Design note: gRPC's public interfaces do not show its HTTP/2 handler. This class uses the ones that gRPC has for
 /// other transports.
 public final class GrpcServerLimits {

@@ -181,7 +181,7 @@ class InstrumentedServicesTest {
     /// Runs a service for [#REQUESTS]. Its SDK sends the metrics when it ends.
     private static void serve(String name, String... command) throws Exception {
         int port = ReservedPorts.next();
-        String variables = example("sdks", "sh").replace("http://127.0.0.1:4318", "" + sampling.url("http", ""))
+        String variables = example("send", "sh").replace("http://127.0.0.1:4318", "" + sampling.url("http", ""))
                 .replace("=shop", "=" + name);
         List<String> shell = new ArrayList<>(List.of("sh", "-c", variables + "exec \"$@\" " + port, "sh"));
         shell.addAll(List.of(command));

@@ -116,7 +116,7 @@ class TidyTest {
 
     @Test
     void everyBadInputHasATest() {
-        List<String> cases = BAD_INPUT.matcher(read(DOCS.resolve("reference/bad-input.md"))).results()
+        List<String> cases = BAD_INPUT.matcher(read(DOCS.resolve("reference/sources.md"))).results()
                 .map(row -> row.group(1))
                 .toList();
 

@@ -13,6 +13,10 @@ import java.util.Set;
 /// of the envelope. Reused; not thread-safe.
 ///
 /// An envelope is checked completely before its first row is written, so it gives all its rows or none.
+///
+/// An envelope becomes a single row if the copies of its other members would exceed their limit. It also becomes a
+/// single row if a `drop` or `hash` rule names a path through its array, such as `records.properties.token`; the path
+/// `properties.token` avoids that.
 final class CloudLogEnvelopeReader {
     private static final byte[] NO_TEXT = {};
 

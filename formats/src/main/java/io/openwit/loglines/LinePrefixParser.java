@@ -22,6 +22,10 @@ import java.util.regex.Pattern;
 /// | a level without a date | `WARNING:root:slow`, `14:05:06.123 [main] WARN slow` |
 /// | logfmt | `ts=2026-01-31T14:05:06Z level=warn msg=slow` |
 ///
+/// A time behind other fields needs a sign that it is no part of the message. If one of these fields is a name outside
+/// brackets, such as `web-1`, a level must follow the time. A time in whole seconds must be followed by a level, a
+/// delimiter or a field such as `Store.java:17`.
+///
 /// Source: RFC 5424; RFC 3164; Apache HTTP Server, "Log Files".
 public final class LinePrefixParser {
     /// No time or level is longer.

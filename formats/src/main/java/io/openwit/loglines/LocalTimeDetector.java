@@ -3,6 +3,8 @@ package io.openwit.loglines;
 import java.util.concurrent.TimeUnit;
 
 /// Recognises a local time that was read as UTC, by its distance from the time at which its line was observed.
+///
+/// The guess is wrong for about one line in 200 of a UTC file that is shipped hours late.
 final class LocalTimeDetector {
     private static final long HOUR_SECONDS = 3_600;
 

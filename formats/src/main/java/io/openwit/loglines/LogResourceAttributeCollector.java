@@ -16,6 +16,9 @@ import java.util.Arrays;
 /// Collects where a log line comes from, and adds it to the resource under OpenTelemetry's names. Reused; not
 /// thread-safe.
 ///
+/// A copied field also stays an attribute, except for `host.name` in a bulk request. A field that `unknown: drop`
+/// removes is copied only if the schema's `resource` declares the field's key.
+///
 /// Source: OpenTelemetry's semantic conventions for the resources of Kubernetes, containers and hosts.
 public final class LogResourceAttributeCollector {
     /// A longer text is no name. It stays an attribute, and is not repeated in the resource.

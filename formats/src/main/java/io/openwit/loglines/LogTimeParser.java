@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// | object | `{"seconds":1769868306,"nanos":5}`, `{"$date":"2026-01-31T14:05:06Z"}` |
 ///
 /// A time without a zone is in UTC, or in [#zone]. A time whose zone [TimeZoneNameResolver] does not find is no time.
+///
+/// A number that lies before the year 2000 is no time. The form `1/31/2026 14:05:06` counts only in lines of Azure.
 final class LogTimeParser {
     /// The value is no time.
     static final long NONE = 0;

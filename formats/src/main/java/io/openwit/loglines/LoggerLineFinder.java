@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It looks in the members that [TransportMarks#carriers] names, in the objects, and in the message. A second
 /// [JsonLogLineReader] reads what it finds like any line, and so unwraps it further. The outer line adopts the result.
+///
+/// Syslog and the clouds add a level of their own to each line. If a schema, `parse` or `type_conflicts: reject`
+/// applies to such a line, the row takes only the inner level, and its message stays whole.
 final class LoggerLineFinder {
     /// So many members of a line are tried.
     private static final int MAX_MEMBERS = 32;

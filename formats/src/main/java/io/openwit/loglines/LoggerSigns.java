@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// Reused; not thread-safe.
 ///
 /// A *sign* is a bit that stands for a name, or for a group of names.
+///
+/// If the logger's member and the caller's have the same time or level, the order of [LogFieldNames] decides. That
+/// order also decides if the logger's time has no zone and is less than a day from the other time.
 final class LoggerSigns {
     /// The order of so many members of a line is noted.
     static final int MAX_MEMBERS = 64;

@@ -28,6 +28,8 @@ import java.util.function.LongPredicate;
 /// runtimes.
 ///
 /// Anything else is counted as a rejected row: up to the end of the line, or the element if it is one of an array.
+///
+/// A byte order mark, NULs before a line, and the escapes of nginx and Apache, such as `\x22`, are tolerated.
 public final class NdjsonTranscoder {
     /// Longest object; a longer one is counted as a rejected row.
     public static final int MAX_LINE_BYTES = RowContentLimits.MAX_ROW_BYTES;

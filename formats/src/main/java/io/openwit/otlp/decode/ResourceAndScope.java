@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 /// The fingerprint of a row continues the fingerprint of its scope, which continues the fingerprint of its resource.
 /// The tenant is added only when the columns are known. So the resource's hash, which routes the rows, does not depend
 /// on the tenant.
+///
+/// A resource is exempt from `validation.max_attributes`, but may have only 128 attributes if the rows of its request
+/// would otherwise take too much memory.
 final class ResourceAndScope {
     /// Followed by [Bytes#SLACK] bytes.
     private static final byte[] SERVICE_NAME = "service.name........".getBytes(US_ASCII);

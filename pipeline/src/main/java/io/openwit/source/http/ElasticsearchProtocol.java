@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The bulk and document APIs of Elasticsearch below `/es`, and the requests that shippers make before they send.
+///
+/// Some clients would mishandle the usual answer. Fluent Bit gets a success without items, even if rows are rejected.
+/// The throttled bulk helper of the JavaScript client gets 200, with the status 429 in each item.
 final class ElasticsearchProtocol extends HttpIngestProtocol {
     private static final String ROOT = "/es";
 

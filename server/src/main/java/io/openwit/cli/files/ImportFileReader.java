@@ -18,6 +18,8 @@ import java.util.Optional;
 
 /// Reads one file, and tells OTLP, log lines in JSON and text apart. It decides for each line, because programs mix
 /// them. Not thread-safe.
+///
+/// An OTLP document above 256 KiB needs as much free space in the temporary directory as its own size.
 public final class ImportFileReader {
     private static final String BLANK = " \t\r\0";
     private static final String BYTE_ORDER_MARK = "\357\273\277";
