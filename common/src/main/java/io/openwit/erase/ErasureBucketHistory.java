@@ -28,6 +28,9 @@ import java.util.logging.Logger;
 /// ```
 ///
 /// Thread-safe once the node has started.
+///
+/// When a bucket is turned on again, the node finishes the erasure there without pausing the tenant, and keeps later
+/// rows. Queries can see a lake's erased rows until then.
 public final class ErasureBucketHistory {
     private static final Logger LOG = Logger.getLogger(ErasureBucketHistory.class.getName());
     private static final String KIND = "bucket";

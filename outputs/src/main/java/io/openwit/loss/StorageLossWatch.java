@@ -29,6 +29,11 @@ import org.jspecify.annotations.Nullable;
 /// the storage behind an endpoint has. It searches once more when the endpoint has caught up, because until then a
 /// missing batch may be on its way. While an alarm stands, it recounts the batches of that loss. At all other times it
 /// only asks each endpoint for the name of its start.
+///
+/// Dead letters, duplicates, expired days and rows that an output had skipped do not count as lost. The count is too
+/// high if a gateway had also sent a batch to another node, if dead letters were on the lost disk, if a storage node's
+/// address points elsewhere, or if storage's retention was raised. If storage lacks old batches but has the newest
+/// ones, only its own damage alarms report them. An accepted loss is reported again if `DATA_DIR/losses` is lost.
 final class StorageLossWatch extends PagedLossWatch {
     private static final Logger LOG = Logger.getLogger(StorageLossWatch.class.getName());
 

@@ -31,6 +31,10 @@ import java.util.Set;
 /// The batches that a lost node has not delivered to storage or to an output, in its WAL or in a copy of that
 /// directory. The files are only read. If one of several endpoints fails, the others still get theirs. The progress
 /// counts bytes.
+///
+/// A truncated end of a copied WAL is noticed only if the archive or Postgres had read further. A replay records
+/// nothing in the WAL or in Postgres, so a repeated replay sends an OTLP backend all its rows again, and
+/// `openwit batch` still shows the earlier state.
 public final class WalReplay implements BatchSource {
     private final WalVerifier wal;
 

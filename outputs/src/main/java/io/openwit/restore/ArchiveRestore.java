@@ -34,6 +34,11 @@ import java.util.function.Function;
 ///
 /// A restore is complete if the recipient has confirmed all rows, and the archive lacks no part of the time range.
 ///
+/// A restore sends each tenant's batches of a signal in the order of arrival, reports damaged and rejected batches, and
+/// sends the rest. It does not refill the node's own archive. Without a lake, a storage node recognises only its own
+/// batches as duplicates, so each one gets only the batches that it originally got, even if their tenant has moved
+/// since.
+///
 /// Owned by one thread, and used for one run.
 public final class ArchiveRestore {
     /// The archive has joined batches together, so those of different streams wait for their turn, up to this size.

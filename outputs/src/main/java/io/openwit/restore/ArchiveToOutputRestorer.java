@@ -34,6 +34,9 @@ import java.util.random.RandomGenerator;
 ///
 /// A restore of single rows has no state, and fills no gap. With `--left-out`, the sent record says what is left.
 ///
+/// A backfill sends the oldest rows first, and applies no rate limit. After a restored backup, the sent record may lack
+/// the backfills that ran after that backup.
+///
 /// Owned by one thread.
 public final class ArchiveToOutputRestorer {
     private final Disk disk;

@@ -45,6 +45,11 @@ import org.jspecify.annotations.Nullable;
 /// The [WalCopySweeper] finds the starts, and deletes them when this has delivered them. A start with damage is never
 /// deleted, so that its alarm outlasts a restart.
 ///
+/// The node accepts new rows meanwhile, and both a drain and the loss check wait for the end. Recovered batches do not
+/// enter the archive, and Postgres does not mark those of a lost disk as stored. The loss of a start's newest objects
+/// goes unnoticed, because no later object names them. An OTLP backend gets rows twice if the node stops during a
+/// recovery, or if a disk is lost while objects of an earlier start still exist.
+///
 /// Owned by the thread that steps it, except for the methods that say otherwise.
 public final class WalCopyRecovery implements Stepper {
     private static final Logger LOG = Logger.getLogger(WalCopyRecovery.class.getName());

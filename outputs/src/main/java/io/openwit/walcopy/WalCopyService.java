@@ -40,6 +40,9 @@ import java.util.function.Supplier;
 import java.util.logging.Logger;
 
 /// The copy of the WAL at `processing.wal.copy.url`, with its four threads.
+///
+/// The store must be durable when it answers. If the copy is turned on while the node has a backlog, clients are
+/// throttled until the backlog is copied.
 public final class WalCopyService implements FollowerService {
     private static final Logger LOG = Logger.getLogger(WalCopyService.class.getName());
     private static final String SKIPPED = "skipped";

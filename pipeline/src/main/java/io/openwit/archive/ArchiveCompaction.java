@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// unknown merged file, and a crash after it leaves obsolete small files. Both are deleted when the day is checked at
 /// the next start. So each batch counts exactly once at any time.
 ///
+/// Without twice the size of the small files in free space, their merge waits for the next start. A rebuilt catalogue
+/// is ordered by file, and does not list skipped parts.
+///
 /// Owned by the archive's thread. After an [IOException] the day is checked again.
 final class ArchiveCompaction {
     private static final Logger LOG = Logger.getLogger(ArchiveCompaction.class.getName());

@@ -17,6 +17,9 @@ import java.util.logging.Logger;
 ///
 /// The file of an [ArchiveGap] is forced before the follower's position advances. The gap is listed in the catalogue
 /// before the next batch. While any such file exists, alarm `archive-gap` is active. Owned by the archive's thread.
+///
+/// Rows that left the WAL while `archive.enabled` was `false` count as skipped too. If the file of a gap cannot be
+/// written, nothing is skipped.
 final class ArchiveGaps {
     private static final Logger LOG = Logger.getLogger(ArchiveGaps.class.getName());
 

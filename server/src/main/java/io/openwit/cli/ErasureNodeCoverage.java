@@ -15,6 +15,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// The nodes that `erase` reaches, and the nodes and endpoints that may have rows of the tenant but are not reached.
+///
+/// An erasure is incomplete unless it reaches each node of the cluster other than control nodes, each node that has
+/// ever sent rows to one of the storage nodes, each storage node or Flight server of the ingest nodes, and at least one
+/// gateway and one ingest node.
 final class ErasureNodeCoverage implements AutoCloseable {
     private final TenantId tenant;
     private final ClusterNodeFinder finder;

@@ -8,6 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /// The keys that `run --isolated` ignores, because they lead to other machines, or to objects that another node uses.
+///
+/// An isolated node raises `postgres-unreachable` if its Postgres is external. With a lake, it sees only the rows on
+/// its disk, raises `storage-rows-lost`, and later needs `lake import`. A later normal start sends the rows that the
+/// node has accepted meanwhile, and finishes any erasure in the buckets.
 public final class IsolatedRunIgnoredKeys {
     /// The beginnings of their names.
     private static final List<String> OUTSIDE = List.of(

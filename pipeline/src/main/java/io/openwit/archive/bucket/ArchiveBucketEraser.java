@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// Removes the batches of one tenant from the packs, a pack in each step. A pack is replaced under its name, even if
 /// no batch is left, so that its series stays complete.
 ///
+/// An erasure can transfer the whole archive. The node whose id sorts first also erases the packs of the nodes that the
+/// command did not reach.
+///
 /// Owned by the uploader's thread, except for [#waitsFor].
 public final class ArchiveBucketEraser {
     private static final Duration RETRY = Duration.ofSeconds(5);

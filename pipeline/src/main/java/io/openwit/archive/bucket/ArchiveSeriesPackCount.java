@@ -20,6 +20,8 @@ import java.util.Optional;
 /// n1 1 3 0 handoff=grpc://10.0.0.1:9401      the lines of archive/endpoints.txt
 /// crc32c 0fa1b2c3
 /// ```
+///
+/// The loss of a whole series goes unnoticed, because no other object names it.
 record ArchiveSeriesPackCount(int packs, StorageEndpointHistory endpoints) {
     private static final String FORMAT = "openwit archive series 1\n";
 

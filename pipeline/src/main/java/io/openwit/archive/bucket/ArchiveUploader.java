@@ -60,6 +60,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Retention and erasures in the bucket run on the same thread, so they never meet a pack in flight.
 ///
+/// Each installation needs its own URL. The first start uploads all days, and new rows wait behind them. Rows that are
+/// skipped or damaged on the disk are missing in the bucket too, and `archive.retention.max_bytes` does not apply to
+/// the bucket.
+///
 /// Owned by the thread that steps it, except for the methods that say otherwise.
 public final class ArchiveUploader implements Stepper, ArchiveWriter.Bucket {
     private static final Logger LOG = Logger.getLogger(ArchiveUploader.class.getName());

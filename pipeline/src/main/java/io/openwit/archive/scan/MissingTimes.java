@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A selection without a beginning asks for all rows that have not expired. Owned by one thread, except for
 /// [#ofLaterScans].
+///
+/// A bucket does not show that one node of several is behind. If its nodes were idle, a backfill with `--from` and
+/// without `--to` reaches beyond the bucket's last row, and fails although it has sent all that there is.
 public final class MissingTimes implements ArchivedRows.Observer {
     /// A day's first batch may arrive this long after midnight, although the archive has all rows of the day.
     private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();

@@ -31,6 +31,12 @@ import java.util.function.LongConsumer;
 ///
 /// The embedded Postgres comes before the WAL, because it must not know more batches than the WAL has.
 ///
+/// The backup omits locks, spare segments, unfinished files, `tmp/`, `postgres-binaries/` and the indexes that storage
+/// rebuilds, and follows symbolic links. Missing files and wrong checksums in storage, the WAL or the archive fail a
+/// run, because the previous backup may have the only good copy; a first backup only warns. Deduplication state, dead
+/// letters, Postgres and Parquet files without checksums are copied unchecked. A run also fails if the node starts
+/// meanwhile.
+///
 /// @param acceptsDamage whether a complete backup is replaced although the node's files are damaged
 /// @param maxOpenFiles how many files of the node may be pinned at once
 /// @param progress receives the bytes copied so far

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// To *take* a file is quick: either the present backup has it, or it is pinned ([PinnedBackupSourceFile]). The pinned
 /// files are copied by [#flush], and earlier if too many are open. Used by one thread.
+///
+/// Each file takes up to 1 KiB of heap, so a backup of more than 400,000 files needs a higher `-Xmx` in
+/// `OPENWIT_JAVA_OPTS`. If the node deletes a pinned file, its space stays in use until it is copied.
 final class BackupFileCollector implements BackupCollector, Closeable {
     /// A file that changed this recently may change again without getting another stamp.
     private static final long STAMP_TICK_NANOS = 2_000_000_000L;

@@ -13,6 +13,9 @@ import java.util.regex.Pattern;
 /// When the last complete backup of a data directory began: an empty file `last-backup.SECONDS` in that directory.
 ///
 /// Design note: the time is in the name, so the node never opens the file, and a backup by root cannot lock it out.
+///
+/// A backup that cannot write the file warns, and still succeeds. A restored node reports the time of the backup that
+/// it came from.
 public final class LastBackupTime {
     private static final String PREFIX = "last-backup.";
     private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "\\d{1,18}");

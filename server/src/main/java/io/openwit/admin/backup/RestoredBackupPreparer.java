@@ -11,6 +11,10 @@ import java.util.Map;
 import java.util.logging.Logger;
 
 /// The node's side of backups.
+///
+/// A node does not start from a backup that lacks files or has a damaged manifest, unless the operator deletes the
+/// manifest. A node can start in the backup's directory, which then stops being a backup. If a restored node's clock is
+/// behind and remote storage is down at its start, storage may accept its batches only after a restart.
 public final class RestoredBackupPreparer {
     private static final Logger LOG = Logger.getLogger(RestoredBackupPreparer.class.getName());
 

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes the cut of an erasure in the WAL, and takes the segments before it off the disk, and out of the copy.
 ///
+/// The copy then also lacks the delivered rows of all other tenants from before the cut, so a restored backup cannot
+/// get those rows from the copy.
+///
 /// @param writer runs tasks between the groups of the WAL's writer
 /// @param copy empty without a copy of the WAL
 public record WalEraser(IngestNode node, TaskMailbox writer,

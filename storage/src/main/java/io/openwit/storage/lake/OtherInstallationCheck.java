@@ -16,6 +16,9 @@ import java.util.logging.Logger;
 /// The holder of the lease keeps its name in the object `committer` beside the tables. Each Postgres has one holder, so
 /// a name that is overwritten again and again shows a second Postgres. No clocks are compared, and a holder that is
 /// alone only reads. An instance is owned by the thread `lake-commit`.
+///
+/// An installation that is stopped, or whose Postgres is down, counts as lost, so a repair takes over its tables. While
+/// two installations run, the one that continues deletes no orphans and erases nothing, and a repair fails.
 public final class OtherInstallationCheck {
     private static final Logger LOG = Logger.getLogger(OtherInstallationCheck.class.getName());
 

@@ -19,6 +19,10 @@ import java.util.stream.Stream;
 
 /// Does the work of [LostBatchDetector] for a storage with a lake. The staging writer only notes the batches that
 /// senders name as acknowledged, and another thread looks for their claims. Thread-safe.
+///
+/// A missing batch might still be waiting on another storage node, so a stuck node or an unavailable Postgres delays
+/// the alarm. Each storage node needs its own address, because behind a load balancer the check may not finish under
+/// load.
 final class LakeLostBatchDetector {
     private static final Logger LOG = Logger.getLogger(LakeLostBatchDetector.class.getName());
 

@@ -16,6 +16,10 @@ import java.util.stream.Stream;
 
 /// One erasure of a tenant in the three tables. After a crash a new object begins again.
 ///
+/// The lake's files mix tenants, so the node downloads all files that may hold the tenant's rows, which can be most of
+/// the lake. It expires the earlier snapshots even with `lake.maintenance: external`, so a running query of another
+/// engine may fail. The storage directory `tmp` needs about 150 bytes for each object.
+///
 /// Owned by one thread.
 public final class LakeErasure {
     /// [#advance] begins no further step after this time, so that the other places and tenants get their turns.

@@ -31,6 +31,8 @@ import java.util.stream.Collectors;
 /// A cut decides for the batches of its ingest node. A sender that has made no cut for this order, such as a node that
 /// is gone, loses the batches that the lake or this node had when the erasure began. The file `erasing/TENANT` keeps
 /// these limits, so that an erasure that is resumed much later takes the same rows.
+///
+/// Rows that another engine has inserted are erased too, unless their `batch_id` is that of a later batch.
 public final class LakeErasureRowSelector implements LakeFileRowRemover.Choice {
     private static final String KIND = "erasing";
 

@@ -47,6 +47,8 @@ import org.apache.iceberg.io.CloseableIterable;
 ///
 /// A table gets a pass when the dropped days differ from those in its property [#PROGRESS]. The pass reads the files of
 /// the newly dropped days, and the files that have joined earlier dropped days since the last pass.
+///
+/// A pass skips the files that another engine has not partitioned by `batch_day`.
 public final class LakeTenantRetention implements Stepper {
     /// The last complete pass: the table's sequence number at its start, its day, the general days, and `TENANT=DAYS`.
     static final String PROGRESS = "openwit.tenant-days";

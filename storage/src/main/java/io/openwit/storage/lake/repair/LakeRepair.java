@@ -37,6 +37,11 @@ import java.util.logging.Logger;
 /// 5. It lets the nodes go on, and looks in the warehouse for the publishes that are lost.
 ///
 /// The ledger is marked as outdated until step 5, and each repair begins at step 1. So it may be killed at any point.
+///
+/// The repair reads every file's footer, downloads other engines' files, and fails for ORC and Avro. The time that it
+/// gives for a restore is an hour before the oldest lost row; the operator must choose an earlier one if clients'
+/// clocks are further ahead, or if rows without a time waited longer in a WAL. That restore also brings back rows that
+/// another engine has removed. Without an archive, the lost rows stay in unlisted files until maintenance deletes them.
 public final class LakeRepair {
     private static final Logger LOG = Logger.getLogger(LakeRepair.class.getName());
 
