@@ -6,6 +6,9 @@ package io.openwit.otlp.answer;
 /// every 4 ms, although its values have nanosecond digits. So one time is never enough. A request needs two different
 /// times with digits below the microsecond, or [#MIN_FRACTIONAL_TIMES] rows with different times that have a fraction
 /// of a second.
+///
+/// Rejected and discarded rows count too. Whole seconds and absurd times never count, because a device without a clock
+/// writes the same lines with the same times at each start.
 public final class TimeUniquenessChecker {
     /// Equal processes that react to the same event can write the same number of lines in each of a few ticks.
     private static final int MIN_FRACTIONAL_TIMES = 8;
