@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
 /// An order is also pending for each of the [ErasureBucketHistory], until a start that has it turned on has erased it.
 ///
 /// The pause ends when the file notes all of [ErasurePlace#WITH_PAUSE], and no command holds it for another node.
+///
+/// Design note: an erasure cannot overwrite the tenant's frames in the WAL, because a group has one checksum for all
+/// tenants.
 public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
     /// How long a pause lasts after the last call of [#hold], so that a command that is killed leaves none behind.
     public static final Duration HOLD = Duration.ofSeconds(30);

@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// origin, or else its id. Immutable.
 ///
 /// Releases that run in one cluster must agree on [#hash] and on the ids.
+///
+/// All stages are children of the root, because only its id can be computed.
 public final class BatchTrace {
     /// The trace of a batch that is not sampled.
     public static final BatchTrace NONE = new BatchTrace(SpanContext.getInvalid(), null, null);

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// Decides which requests and batches are traced, and starts their spans. Thread-safe.
 ///
 /// A request or a batch that is not sampled gets a constant, and no span is built for it.
-/// `docs/internals/decisions/0027-the-trace-of-a-batch-is-in-its-name.md` has the reasons for the rules.
+///
+/// Design note: the node alone samples a request, because otherwise a client would decide what tracing costs. A batch
+/// with rows of a traced request is traced too, so that the request's link leads to spans.
 public final class OwnSpanSampler {
     /// Most links from a batch to its requests, and from a request to its batches.
     public static final int MAX_LINKS = 32;

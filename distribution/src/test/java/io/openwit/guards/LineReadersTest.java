@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /// Keeps the search of `redact` away from the readers of log lines, so that a reader cannot leak by forgetting it.
-/// The reasons are in docs/internals/decisions/0034-redaction.md.
+/// The reasons are in docs/internals/decisions.md#the-readers-of-lines-get-placeholders.
 class LineReadersTest {
     private static final String LINES = "io.openwit.loglines.";
 

@@ -25,9 +25,11 @@ import io.openwit.model.FingerprintKey;
 /// 16 bytes; the last one overlaps the one before it if necessary. The same round folds them into two separate words,
 /// which start with the values of the keys. These words then take the place of the product.
 ///
+/// Design note: the two words must be mixed. Without that, swapping two bytes at a distance of 128 leaves the hash
+/// unchanged for one key in 240, so a different text would count as a duplicate.
+///
 /// Source: the multiplication is from wyhash (Wang Yi), the round from Speck128 (Beaulieu et al.). The combination that
-/// is safe for zero products is OpenWit's own; docs/internals/decisions/0004-shape-of-the-decoder.md describes the
-/// alternatives.
+/// is safe for zero products is OpenWit's own.
 public final class FingerprintHasher {
     private static final long C1 = 0x9E3779B97F4A7C15L;
     private static final long C2 = 0xC2B2AE3D27D4EB4FL;

@@ -16,6 +16,10 @@ import java.util.regex.Pattern;
 
 /// The native library libdeflate, which compresses and decompresses gzip from one array into another. The first use of
 /// this class loads it, and logs whether that has worked. Thread-safe.
+///
+/// Design note: the library is bundled, because the operator would have to install the system's, and a foreign call on
+/// arrays holds up every safepoint. If it fails to decompress a body, the strict stream reads the body again, and
+/// decides on the answer.
 public final class Libdeflate {
     private static final Logger LOG = Logger.getLogger(Libdeflate.class.getName());
 

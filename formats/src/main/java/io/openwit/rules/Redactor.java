@@ -22,6 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Replaces the values that a [SensitiveValueFinder] marks, and counts them for one request. Not thread-safe.
+///
+/// Keys and whole numbers are searched too, because a wrapper makes a line a text, and the result must not depend on
+/// the wrapper. A double with a fraction is not searched, because its digits match by chance.
 public final class Redactor {
     /// Most bytes by which replacements may lengthen the texts of a request.
     public static final int MAX_GROWTH_BYTES = 32 << 20;

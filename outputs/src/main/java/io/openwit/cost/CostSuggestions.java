@@ -12,6 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// Runs each edit of an output's `select` beside the present `select`, and counts the difference. Owned by one thread.
+///
+/// A suggestion spares each row that may show an error, even if the archive has none, because it stays in the
+/// configuration until the next incident.
 final class CostSuggestions implements CostPass<CostSuggestions> {
     /// A smaller saving is not worth an entry.
     private static final double MIN_SHARE = 0.01;

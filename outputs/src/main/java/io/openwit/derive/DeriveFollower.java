@@ -40,6 +40,8 @@ import java.util.stream.Collectors;
 /// series ends only after the WAL has accepted its last count.
 ///
 /// One thread steps this class. Its lock guards the series, for the methods that other threads call.
+///
+/// Backups leave the counts out, because an older count would look like a reset to a high value, and so like a spike.
 final class DeriveFollower implements Stepper {
     private static final Logger LOG = Logger.getLogger(DeriveFollower.class.getName());
 

@@ -16,6 +16,8 @@ import java.util.Map;
 
 /// Divides the room for kept traces among the tenants, so that the errors of one do not end the sampling of all. Only
 /// tenants that hold ids are remembered. Owned by the finder's thread.
+///
+/// Services have no shares. A trace crosses services, so doubt about one service would cut traces.
 final class KeptTraceShares {
     private static final long SLOT_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int MAX_SERVICE_BYTES = 128;

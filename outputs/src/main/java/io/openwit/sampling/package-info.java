@@ -7,6 +7,10 @@
 /// ```
 ///
 /// One rule covers every fault: in doubt, the output sends all traces, and an alarm says why.
+///
+/// Design note: the ids go through Postgres even on a single node, so that one mechanism serves restarts, backlogs and
+/// clusters. Each ingest node that gossip knows must report, because a node without Postgres or without the output
+/// would otherwise cut traces unnoticed.
 @NullMarked
 package io.openwit.sampling;
 

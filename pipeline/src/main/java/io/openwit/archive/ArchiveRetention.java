@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
 /// arrived before a time, the *cutoff*. Times are in ns since 1970, by the WAL's clock.
 ///
 /// While a file cannot be read or deleted, alarm `archive-retention-failing` is active. Owned by the archive's thread.
+///
+/// The cutoff is recorded before a file is deleted, because a restore must never take an evicted time for a quiet one.
+/// All streams end together at each sixteenth of the limit, so that eviction leaves one time from which the archive is
+/// complete for all tenants.
 final class ArchiveRetention {
     private static final Logger LOG = Logger.getLogger(ArchiveRetention.class.getName());
 

@@ -22,6 +22,9 @@ import java.util.SequencedMap;
 /// metadata, and hardly compresses.
 ///
 /// Owned by the archive's thread.
+///
+/// Design note: joining at the end of a day would rewrite the only copy, and move the offsets that readers of the
+/// catalogue hold. Most Arrow readers could not open a file that is compressed as a whole.
 final class ArchiveSmallBatchJoiner {
     /// A batch that has more bytes without compression is not joined.
     static final int MAX_OPENED_BYTES = 128 << 10;

@@ -21,6 +21,9 @@ import java.util.concurrent.Future;
 /// With [many][IngestNodeRoutes#areMany] ingest nodes, each gets few rows in that time. If the worker seals many
 /// batches, each then waits up to [#WAIT_PER_NODE] for each node, but only until the gateway has as many unanswered
 /// requests as it had lately.
+///
+/// Design note: a batch costs about as much as a hundred rows, so small requests must share batches. But a fixed wait
+/// slows down a client that waits for each answer.
 final class BatchLinger {
     /// A batch with this many rows waits for no further request.
     static final int WORTH_SEALING_ROWS = 1000;

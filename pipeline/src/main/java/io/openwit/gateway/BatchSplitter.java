@@ -22,6 +22,9 @@ import java.util.stream.IntStream;
 /// retry is also recognised after `batch_size` has changed, if the ingest node answers a lookup.
 ///
 /// Design note: the reader cannot cut by rows, because each piece holds its own columns until the request is read.
+///
+/// Splitting encodes the rows a second time, and `batch_bytes` already limits the memory, so batches are not split by
+/// default.
 final class BatchSplitter {
     private static final int MAX_SLICES_IN_FLIGHT = 64;
 

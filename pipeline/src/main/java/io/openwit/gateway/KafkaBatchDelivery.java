@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
 /// - An ingest node stores all rows or none, so all copies are equal. The gateway removes duplicates beforehand.
 /// - Records that may have been sent under another origin are first claimed at the nodes that may have them.
 ///
-/// `docs/internals/decisions/0046-kafka-waits-for-certainty.md` shows why.
+/// `docs/internals/decisions.md#kafka-waits-until-the-cluster-is-certain` shows why.
 final class KafkaBatchDelivery {
     private static final Backoff BACKOFF = new Backoff(Duration.ofMillis(50), Duration.ofMillis(500));
 

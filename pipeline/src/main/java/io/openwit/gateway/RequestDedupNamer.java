@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Synchronised on itself: a worker names the rows, other threads report outcomes, and the source may report at any
 /// time that the client is gone.
+///
+/// A request is recognised for each resource, because a change of nodes divides a retry in another way than its
+/// original. An identity for each row would work too, but would fill the window that spans need.
 final class RequestDedupNamer {
     /// Need not be secret, because the fingerprints of the parts are keyed.
     private static final FingerprintKey CONTENT_KEY = new FingerprintKey(0, 1);

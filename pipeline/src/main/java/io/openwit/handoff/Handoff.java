@@ -34,6 +34,9 @@ import java.util.function.Predicate;
 /// again.
 ///
 /// Owned by the thread that steps it, except for [#storedBytes], [#sentBytes] and [#setAside].
+///
+/// Design note: retries belong to the protocol. Flight answers for one batch and drops duplicates; OTLP answers for
+/// parts of several batches and stores duplicates.
 public final class Handoff implements Stepper, AutoCloseable {
     /// The largest number of batches from the oldest unanswered one to the last that was read. Storage must remember
     /// the ids of so many.

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Groups and frames have the same layout as in a segment, but there are no gaps between groups and no end marks. The
 /// file is written under another name, forced, and then renamed, so a file with the name of a heads file is complete.
+///
+/// Design note: a start rebuilds the dedup windows from these files. Snapshots of the windows would be a second format,
+/// and could contradict the WAL.
 final class HeadersOnlySegment {
     /// Both are reused, because only a garbage collection frees their direct buffers. Their first use allocates those.
     private final WalGroupWriter writer = new WalGroupWriter();

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// failed write or force the writer never writes again, because what the disk holds is then unknown.
 ///
 /// Owned by the thread that writes the WAL.
+///
+/// Only a write that fails on a full disk lets the writer go on. The batches of the group are throttled, the segment is
+/// abandoned, and the next segment says in `previousEnd` where it ended. If the open segment is deleted from outside,
+/// the next group goes to a new segment.
 final class SegmentWriter {
     private static final Logger LOG = Logger.getLogger(SegmentWriter.class.getName());
 

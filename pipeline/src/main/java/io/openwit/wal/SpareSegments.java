@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// All spares have one size: that of `processing.wal.segment_bytes`, or [#SMALL_BYTES] while the load is light.
 ///
 /// Thread-safe. While the housekeeper makes a spare, a writer that needs one waits for it.
+///
+/// A spare becomes a segment in three steps: its first block is written and forced under the spare's name, the file is
+/// renamed, and the directory is forced.
 final class SpareSegments {
     /// Spares to keep. If there are as many, a recycled segment is deleted.
     static final int MAX_SPARES = 2;

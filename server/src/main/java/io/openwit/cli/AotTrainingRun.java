@@ -38,6 +38,9 @@ import java.util.stream.Stream;
 ///
 /// The amounts are counts and not times, because the JVM keeps the profile of a method only after enough calls.
 ///
+/// Design note: the package has no cache, because a cache fits only one build of the JDK. It does not train by itself
+/// either: that would delay each upgrade and container, or double the memory beside a node.
+///
 /// Source: JEP 483 and JEP 515.
 final class AotTrainingRun {
     private static final Logger LOG = Logger.getLogger(AotTrainingRun.class.getName());

@@ -36,6 +36,9 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /// The program: `openwit COMMAND`. An error is one line on standard error, and the exit code tells its kind.
+///
+/// The locale is English on every machine. A locale at each call would miss the libraries, and one missed `%06d` puts
+/// Arabic digits into the name of a WAL segment.
 @Command(
         name = "openwit",
         description = "A durable ingestion pipeline for logs, traces and metrics.",

@@ -57,6 +57,9 @@ import java.util.logging.Logger;
 
 /// Builds the [FollowerService]s of a node from its configuration, and connects them with each other. It is the one
 /// place that lists them.
+///
+/// Design note: the followers are joined by hand. The copy needs the recipients, and Postgres needs all positions; a
+/// registry would hide that order.
 final class FollowerWiring {
     private static final Logger LOG = Logger.getLogger(FollowerWiring.class.getName());
 

@@ -8,6 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Tells from the end of a name what its value is. Letter case does not matter, and neither do `_`, `-` and `.`.
+///
+/// The suffixes of names are a fixed list, because most other suffixes describe a secret, as in `password_length` and
+/// `token_type`.
 final class SecretNameClassifier {
     /// Most bytes between a name and its sign or value.
     private static final int MAX_GAP = 16;

@@ -36,6 +36,10 @@ import org.jspecify.annotations.Nullable;
 /// soon fill the dead letters and then throttle clients. A batch that gets a dead letter anyway has these rows in it.
 ///
 /// Owned by the handoff's thread.
+///
+/// Design note: rejected rows become dead letters at once, because after an outage Loki and Mimir rightly reject old
+/// rows, and fresh rows wait behind them. These dead letters are not retried automatically, because each attempt may
+/// store a part twice.
 public final class OtlpHandoff implements HandoffProtocol {
     private static final Logger LOG = Logger.getLogger(OtlpHandoff.class.getName());
 

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// output also goes on if the file cannot be written.
 ///
 /// Owned by the handoff's thread.
+///
+/// Design note: forcing this file would compete with the WAL. So it survives a kill, but not a power cut.
 public final class OutputProgressFile implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(OutputProgressFile.class.getName());
 

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// that the caller names. It keeps one bit for each batch. [MissingTimes] says what the archive lacks.
 ///
 /// Owned by one thread.
+///
+/// Design note: a scan verifies a day's whole catalogue. Files begin, merge and are erased anywhere in the catalogue,
+/// and the clock can go back, so bisection could miss rows.
 public final class ArchiveScan implements Closeable {
     private final ArchiveSelection selection;
     private final Consumer<String> damages;

@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
 /// Claims Kafka offsets at the ingest nodes that may have their records, including those that are down.
 ///
 /// The thread `routing` calls [#onAnswer] and [#updateNodes]. The other methods are thread-safe.
+///
+/// A reader's claims end at the offset that was the partition's end at the assignment. They end earlier 24,000 offsets
+/// after a record that no node has, because no reader runs further ahead of an unsettled record. The nodes keep claims
+/// in memory only.
 public final class KafkaOffsetClaimer {
     /// Limits one wait for the answers. The batch then asks again.
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

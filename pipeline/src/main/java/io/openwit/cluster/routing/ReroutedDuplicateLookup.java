@@ -31,8 +31,7 @@ import java.util.stream.IntStream;
 ///
 /// While a tenant is [RecentlyReroutedTenants], the gateway asks other ingest nodes which rows of a batch they have,
 /// and sends their answers with the batch. [UnsettledNodes] says which nodes can have any. A node that does not answer
-/// costs duplicates, never rows.
-/// `docs/internals/decisions/0015-ask-the-former-owner.md` shows why.
+/// costs duplicates, never rows. `docs/internals/decisions.md#duplicate-lookups` shows why.
 ///
 /// The thread `routing` calls [#updateNodes]. The other methods are thread-safe.
 final class ReroutedDuplicateLookup {

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 /// Gateways gossip the nodes that they bypass. A gateway that starts later learns them from [IngestNodeHistory].
 ///
 /// The thread `routing` calls [#follow]. The other methods are thread-safe.
+///
+/// Design note: the times of rows do not limit the lookups. Clients set those times, so a wrong clock would double
+/// rows.
 final class UnsettledNodes {
     /// A gateway announces a bypass for this long, so that gossip brings it to every member.
     static final Duration ANNOUNCED = Duration.ofSeconds(15);

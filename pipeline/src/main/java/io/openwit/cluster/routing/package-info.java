@@ -1,4 +1,4 @@
-/// A gateway's choice among the ingest nodes. `docs/internals/cluster.md` has a table of the mechanisms.
+/// A gateway's choice among the ingest nodes. `docs/internals/decisions.md#routing` has its rules.
 ///
 /// - [IngestNodeRouteUpdater] keeps the routing table, and [StandaloneMemberRoutes] adapts it for a standalone node.
 /// - [IngestNodeLinks] has a connection and an [IngestNodeProbe] for each node.

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// Takes the `Export` calls out of the frames of one connection, and passes all other frames on to gRPC. So gRPC serves
 /// the other methods, and keeps the connection: its limits, its pings and its end. Only the event loop of the
 /// connection uses this class.
+///
+/// Design note: grpc-java's contexts, executors and queues take longer than decoding a small request. This class uses
+/// internal classes of grpc-java, and `ExportFramesTest` shows whether a new version still fits.
 final class ExportFrameInterceptor extends Http2FrameListenerDecorator {
     /// Saves window updates. It takes no memory, because the windows of the streams limit what gRPC buffers.
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;

@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The event loop of the connection calls all methods. A large message is decompressed on a virtual thread, which has
 /// the body for that time.
+///
+/// An error is sent only when the client has ended the call. Clients reset a call that is answered earlier, and 200
+/// resets in 30 seconds close the connection.
 final class IncomingGrpcExportCall {
     private static final String SOURCE = OtlpGrpcServer.SOURCE;
 

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The event loop of the connection calls all methods. Slow work runs on a virtual thread, which has the body for that
 /// time and then passes the request back to the loop.
+///
+/// Many shippers drop what is throttled. So a throttled request can wait here with its body and be submitted again,
+/// which the gateway treats as a client's retry.
 final class IncomingHttpExportCall {
     /// A request with a longer answer keeps its permits until that is sent, so that unread answers are bounded too.
     private static final int MAX_FREE_ANSWER_BYTES = 16 << 10;

@@ -11,6 +11,9 @@ import java.util.List;
 
 /// Fetches a damaged batch again. If it stays damaged, `on_error` decides whether the partition skips the batch or
 /// stops. Not thread-safe.
+///
+/// Skipping is the default, because the records are lost already, and a waiting partition loses more to retention. An
+/// intact batch that cannot be decompressed is never skipped, because another build of the client may read it.
 final class DamagedKafkaBatchRefetcher {
     /// How often a batch is fetched before `on_error` decides. The damage may come from the network.
     private static final int MAX_TRIES = 4;

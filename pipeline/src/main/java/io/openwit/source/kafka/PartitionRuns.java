@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The runs of one partition, until their records are accepted or rejected. A run is open, then queued, then in
 /// flight. A run that is *refused* (throttled or unavailable) is queued again, and not fetched twice. Not thread-safe.
+///
+/// A partition has only one run of metrics in flight, because workers, connections and retries would change the order
+/// of its points.
 final class PartitionRuns {
     private final Map<TopicMapping.Stream, FetchedRun> open = new HashMap<>();
     private final Queue<FetchedRun> queued =

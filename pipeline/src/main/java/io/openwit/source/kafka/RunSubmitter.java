@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that polls Kafka. The gateway answers on its own threads, and [#settleAnswers] takes the answers
 /// over.
+///
+/// Design note: shippers write one line into each record, and a request costs several times as much as a line. A record
+/// with a flaw is read as a request of its own, so that its verdict and its dead letter do not depend on the run.
 final class RunSubmitter {
     private static final Logger LOG = Logger.getLogger(RunSubmitter.class.getName());
 

@@ -28,6 +28,10 @@ import java.util.stream.IntStream;
 
 /// Decides at which offset the node begins to read a partition: one that the group has just assigned, or one whose next
 /// record is gone. Not thread-safe.
+///
+/// Design note: only the source sets start positions, because the client's `auto.offset.reset` would skip records
+/// silently. With `latest`, the first member commits the ends of all partitions, so that a partition without an offset
+/// is known to be new.
 final class StartOffsetChooser {
     private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
 

@@ -21,6 +21,9 @@ import java.util.Map;
 /// Prometheus sends an exemplar as a series of its own, and OTLP keeps it in a point. So an exemplar joins a point of
 /// its series. If the request has none, it becomes a point of the gauge `NAME_exemplar`: in the series itself, a point
 /// without a value would be a stale marker.
+///
+/// Design note: the series of a classic histogram stay separate. They arrive in different requests, and state would
+/// change the fingerprints of a retry.
 public final class RemoteWriteTranscoder implements Transcoder {
     private static final int MAX_EXEMPLAR_SERIES = 1 << 16;
     private static final String NOT_EXPRESSIBLE = "native histogram that OTLP cannot express: it has float counts, is a"

@@ -49,6 +49,10 @@ import java.util.stream.IntStream;
 /// - A stalled connection holds up to 16 KiB over HTTP/2, and about 40 KiB over gRPC.
 /// - A gateway holds up to 16 MiB for each ingest node that does not read its batches.
 ///
+/// Processors get only the memory that all other parts leave, so a configuration fits on every machine or on none. On a
+/// larger machine, the JVM gets their number as `-XX:ActiveProcessorCount`, because a setting for each pool would miss
+/// the next library.
+///
 /// @param ceilingBytes most memory that the node may take
 /// @param parts limit of each part in bytes, in the order in which the log shows them
 /// @param dedupRows capacity of the dedup window for rows

@@ -10,6 +10,9 @@ import java.io.IOException;
 
 /// Runs the work that each start would repeat if it ended the process, and raises the alarm for work that is set aside.
 /// See [CrashCounter]. Thread-safe.
+///
+/// A process cannot tell whether its predecessor ran out of memory or was killed. Two kills during one conversion are
+/// common in repeated restarts, so work gets a third attempt.
 public final class CrashLoopGuard implements Closeable {
     private final CrashCounter attempts;
     private final Telemetry telemetry;

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It deletes nothing but superseded `*.metadata.json`. If a successful commit is sent again, the catalog reports a
 /// conflict. Iceberg takes the commit for a failed one, and would delete the manifests that the table then needs.
+///
+/// Design note: unlike with `iceberg-aws`, one client serves all buckets. The price is no Glue, and no credentials from
+/// a REST catalog.
 @SuppressWarnings("serial") // Only engines with several processes serialise a FileIO.
 public final class IcebergFileIo implements FileIO {
     /// Several versions of each table. At this number, [#parsed] is emptied.

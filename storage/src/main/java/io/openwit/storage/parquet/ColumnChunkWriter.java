@@ -34,6 +34,9 @@ import org.apache.parquet.format.Statistics;
 ///
 /// A column never returns to its dictionary, because readers do not expect that. So the caller says in advance whether
 /// the values are so repetitive that they must stay in it.
+///
+/// Dictionary ids take whole bytes, because zstd compresses bit-packed ids less well. Random ids have no bounds, which
+/// would exclude nothing.
 final class ColumnChunkWriter {
     /// A page ends with the first batch that reaches this number of rows.
     private static final int PAGE_ROWS = 20_000;

@@ -53,6 +53,9 @@ import java.util.random.RandomGenerator;
 ///
 /// Only this class decides whether a batch is new and its sender current, and only it writes staging files. Its steps
 /// run on the thread `storage-lander`. The streams' threads call [#offer].
+///
+/// Design note: storage has staging files even beside a WAL. Without them, it would need a second way to receive,
+/// recover and query batches, and millions of rows would be in flight until their Parquet file is written.
 public final class StagingWriter implements Stepper, AutoCloseable {
     private static final long MAX_GROUP_BYTES = 32L << 20;
     private static final int MAX_GROUP_BATCHES = 1024;

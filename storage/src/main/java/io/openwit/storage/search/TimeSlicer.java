@@ -19,6 +19,8 @@ import java.util.Map;
 ///
 /// The slices have no gaps, whatever the files are. So files that change meanwhile, and staged rows, can only make a
 /// slice slower. Thread-safe.
+///
+/// Design note: a client that widens its slices by their speed would run from a quiet night into a whole busy day.
 public final class TimeSlicer {
     /// About two million logs.
     public static final long USUAL_BYTES = 256L << 20;

@@ -12,6 +12,14 @@ import java.util.List;
 import java.util.Optional;
 
 /// The view `increases`: by how much each point of a counter, histogram or summary has grown since the one before.
+///
+/// The view pairs the points when a query runs, by their start time and resource, so that processes with equal
+/// resources stay apart. If the start time changes without a restart, or the resource by added attributes, it pairs the
+/// points by time alone, unless they conflict.
+///
+/// Design note: the sort carries a hash of the series, and a join adds its columns, because sorting the maps takes
+/// three times as long. The files are read twice, because keeping the maps of all points costs as much as reading them
+/// again.
 final class IncreasesView {
     static final String NAME = "increases";
 

@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 /// Leaves files out of a query whose first line names words that each of its rows has. Thread-safe.
 ///
 /// The line is internal to the console's Find. Blanks separate its words, which apply to all views of the statement.
+///
+/// Design note: decoding the rows takes five times the CPU time of looking for the words in a file's pages. In a lake,
+/// a tenant gets no such help, which would reveal the words of other tenants.
 final class WordHints {
     private static final Logger LOG = Logger.getLogger(WordHints.class.getName());
     private static final Pattern HINT = Pattern.compile("-- openwit:words ([^\\r\\n]{1,300})");

@@ -11,6 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// A consumer in a group, as far as the Kafka source needs it. Owned by the thread that polls.
+///
+/// Design note: there are two clients, because librdkafka needs no copy on the heap, and the Java client no
+/// installation.
 public interface KafkaClient extends AutoCloseable {
     /// The client and its version, for people: `librdkafka 2.0.2`.
     String name();

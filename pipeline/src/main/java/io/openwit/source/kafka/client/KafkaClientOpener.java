@@ -21,6 +21,9 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Opens the Kafka client that the configuration asks for.
+///
+/// Design note: a node derives its `group.instance.id` from its directory's inode and the kernel's boot id. A stored id
+/// would be copied with the directory, and displace a running node.
 public enum KafkaClientOpener {
     /// As [AutoClientChoice] decides.
     AUTO,

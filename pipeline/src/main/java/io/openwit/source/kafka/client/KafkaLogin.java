@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The job of [#renewal] gets the next token when half of the current one's time is over. So a client never waits for
 /// the issuer, and an outage shorter than the other half goes unnoticed by the brokers.
+///
+/// Design note: librdkafka's refresh callback would run on the thread that polls. A JAAS login handler would fail the
+/// creation of a client while the issuer is down.
 public final class KafkaLogin {
     private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 

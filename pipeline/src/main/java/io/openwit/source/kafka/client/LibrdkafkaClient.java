@@ -27,6 +27,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// librdkafka through the foreign-function interface. The node reads records in the library's memory. Not thread-safe.
+///
+/// Before a commit, the node asks librdkafka for an offset, which waits for a join. A commit during a join would cost
+/// the member its partitions. Up to version 2.3, librdkafka can hang while it closes, so closing has a time limit.
 final class LibrdkafkaClient implements KafkaClient {
     private static final Logger LOG = Logger.getLogger(LibrdkafkaClient.class.getName());
 

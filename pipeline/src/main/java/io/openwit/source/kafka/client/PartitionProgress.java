@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /// How far a group has read a partition. The brokers keep it for the next member that reads the partition.
 ///
+/// Design note: the metadata lists settled records, because one record can block the offset for longer than the dedup
+/// window remembers those behind it. The leader epoch is not in the commit's own field, because Apache's client would
+/// wait for ever for that epoch in a recreated or mirrored topic.
+///
 /// @param next first record that is not settled
 /// @param metadata `openwit1:NEXT:SETTLED[:TOPIC_ID:CLUSTER_ID][ next=NEXT[ last=OFFSET@EPOCH][ nodes=A,B]]`, as [#of],
 ///     [#withTopicId] and [#withNotes] write it. Brokers may return any text, because other programs may commit, too.

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What a member sends to the others each second, as JSON. A later release may add fields, and renames none.
 ///
+/// Gossip is signed but not encrypted, so a report names no tenant and has no details of alarms.
+///
 /// @param tls whether its admin port uses TLS
 /// @param last whether the node has stopped delivering, so that its backlog stays as it is
 /// @param absentWithRows the ingest nodes that it has seen go and that may hold rows, for members that started later

@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// Advice raises no alarm, and changes neither readiness nor `cluster --check`. A tenant's token gets no advice, and
 /// the advice that travels to other nodes names no tenant. The advisors never suggest `sync_on_write: false`, because a
 /// power cut would then lose acknowledged rows.
+///
+/// The verdict looks for a limit only after it has found a symptom, and blames a key only if a stage has reached that
+/// key's limit. A small value that harms nothing is the operator's choice.
 final class BottleneckFinder {
     /// A stage is saturated from this share of busy time on.
     static final double SATURATED = 0.85;

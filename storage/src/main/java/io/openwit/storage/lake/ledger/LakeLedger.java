@@ -16,6 +16,8 @@ import java.util.Set;
 ///
 /// A *claim* is the id or the origin of a batch whose rows are in a published file. Each call is one transaction. A
 /// call that fails may have had its effect all the same.
+///
+/// Design note: claims are bitmaps, because ranges would fragment, and `int8multirange` needs Postgres 14.
 public interface LakeLedger {
     /// Files, and the claims of their batches.
     ///

@@ -34,6 +34,9 @@ import org.apache.iceberg.Table;
 ///
 /// The lease only avoids wasted work. Each commit is validated against the newest table, and each deletion against its
 /// references, so two nodes and other engines may do the same at the same time.
+///
+/// The tasks run one after another, so merges wait during an expiry or a search for orphans. No task changes or deletes
+/// anything while `lake-set-back` is active.
 public final class LakeMaintenance implements Stepper {
     /// The pause after a failure. It doubles with each further one, up to the task's period or [#MAX_RETRY].
     private static final Duration RETRY = Duration.ofMinutes(1);

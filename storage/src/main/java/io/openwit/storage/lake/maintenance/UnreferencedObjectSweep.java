@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// It reads the [ReferencedObjectFinder] after the offers, so an object that was named at any time since its offer
 /// stays. It deletes only below the table's own `data/` and `metadata/`, and never the version hint. It deletes nothing
 /// if the table names a file that the [MissingFileCheck] lacks.
+///
+/// Design note: Iceberg's own cleanup does not know the ledger, and holds all names in memory. This sweep uses filters
+/// of a fixed size, so in a very large lake some orphans wait another day.
 final class UnreferencedObjectSweep {
     /// Offers that wait in memory. At this number, the sweep reads the references and deletes.
     static final int MAX_OFFERS = 20_000;

@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Design note: its steps alternate with those of the housekeeper, on the thread `storage-keeper`. That thread also
 /// merges, drops and erases the local files, so none of this happens between the reading of a file and its publish.
+///
+/// An import matches batches by id alone, because a local file does not say which origin belongs to which rows.
 public final class LakeImport implements Stepper {
 
     private static final Logger LOG = Logger.getLogger(LakeImport.class.getName());
