@@ -41,6 +41,11 @@ import java.util.random.RandomGenerator;
 /// Makes a [CostReport] of a part of an archive. A first pass counts the rows, and a second one tries the suggestions
 /// that the counts have led to. Each pass reads several parts of the time side by side.
 ///
+/// A sample has up to 400 evenly spread runs of 150 rows, and each row has the same chance. A share of a tenth of the
+/// rows is usually right within two points, but rare errors and series can be missing, and a few very large rows can be
+/// missing or count too much. A sample has only parts of minutes and traces, so it is rough for `cap` and
+/// `drop_traces`. From a bucket, a sample still reads the index of each pack.
+///
 /// Owned by one thread, and used for one run.
 public final class CostScan {
     /// Both passes over so many rows take a few seconds.

@@ -16,6 +16,9 @@ import java.util.function.IntUnaryOperator;
 
 /// Opened rows of the archive, with their sizes.
 ///
+/// A resource counts once for the consecutive rows that share it. A vendor that counts the resource again for each row
+/// can bill four times as many bytes for the logs of a JVM.
+///
 /// @param counted the rows that count
 /// @param sizes the bytes of each of these as OTLP
 /// @param errors the error logs and failed spans

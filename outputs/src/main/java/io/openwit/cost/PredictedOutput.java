@@ -24,6 +24,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /// Runs the selection of an output on archived rows, with the code that a running output uses. Owned by one thread.
+///
+/// The prediction assumes that tail sampling never fell back to sending all traces.
 final class PredictedOutput {
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
 

@@ -28,6 +28,10 @@ import java.util.stream.Stream;
 
 /// Writes the edits of an output's `select` that `cost` tries. No edit leaves out the first rows of an error that the
 /// output gets without it: see [ErrorConditions].
+///
+/// An edit consists of whole keys. If `select` already has such a key, the edit includes its conditions and replaces
+/// it, so a tenant gets no such suggestion: it would show the operator's conditions. No edit sets `min_severity`, which
+/// would also leave out a failed request in an access log of the level DEBUG.
 final class SelectEdits {
     private static final int LOGS_PER_MINUTE = 100;
     private static final double SHARE = 0.1;

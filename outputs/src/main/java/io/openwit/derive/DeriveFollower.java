@@ -39,6 +39,9 @@ import java.util.stream.Collectors;
 /// next points make up for any that the WAL has not accepted; for deltas, [DeltasInDoubt] tells which those are. A
 /// series ends only after the WAL has accepted its last count.
 ///
+/// An entry counts from the moment that it is added. If an entry changes while the node is down, its series lack the
+/// rows since their last points. While the WAL is full, a change of an entry waits. A retention lowers no counter.
+///
 /// One thread steps this class. Its lock guards the series, for the methods that other threads call.
 ///
 /// Backups leave the counts out, because an older count would look like a reset to a high value, and so like a spike.

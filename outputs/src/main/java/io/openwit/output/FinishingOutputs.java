@@ -14,6 +14,9 @@ import java.util.logging.Logger;
 /// The outputs with `select.keep_traces` that are removed, or have a new selection that keeps no more traces. They
 /// first send the rows that were waiting, so these are judged by the selection under which they arrived. Owned by the
 /// thread of [OutputList].
+///
+/// An output stops sending by its former selection if its backend fails, if the node stops, or when its time is up.
+/// The new selection then applies to the rows that are left, and those of a removed output become a gap.
 final class FinishingOutputs {
     private static final Logger LOG = Logger.getLogger(FinishingOutputs.class.getName());
 

@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// The WAL recycles nothing until the new cursors are open. A crash in between leaves the files to the next start.
 /// An output whose rows wait for their traces stays open until it has reached that position ([FinishingOutputs]).
 ///
+/// The node postpones a change while it recovers from a WAL copy, if its heap is too small for the new outputs, or if
+/// the file also changes `handoff.enabled`.
+///
 /// One thread calls [#follow]. The methods that only read are thread-safe.
 final class OutputList {
     private static final Logger LOG = Logger.getLogger(OutputList.class.getName());

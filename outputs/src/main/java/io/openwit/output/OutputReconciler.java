@@ -36,6 +36,9 @@ import java.util.stream.LongStream;
 /// | waits less for its traces than before, or has only dropped traces so far | it sends all traces of the backlog |
 ///
 /// A crash between two steps may leave a gap of batches that were delivered, but never loses a batch.
+///
+/// When storage is turned on again after `handoff.enabled: false`, it gets what the WAL still has, and
+/// `archive restore` sends the rest.
 public final class OutputReconciler {
     private static final Logger LOG = Logger.getLogger(OutputReconciler.class.getName());
 

@@ -13,6 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// Records as gaps the batches of which a backend has rejected a whole request. A backend may do that for hours, so
 /// further batches extend the latest gap and need no file of their own.
 ///
+/// The gap is recorded when all earlier batches have an answer. If the output restarts before that, it sends the
+/// rejected rows again. If the backend answers other rows of the same batch with an error, the dead letter of that
+/// batch takes the rejected rows too, and the batch leaves no gap. A backfill of the gap leaves out the rows that were
+/// in other requests.
+///
 /// Owned by the handoff's thread.
 final class RejectedBatchGaps implements BacklogSkipper.Recorder {
     private static final Logger LOG = Logger.getLogger(RejectedBatchGaps.class.getName());

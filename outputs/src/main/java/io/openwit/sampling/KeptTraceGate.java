@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// Holds each batch of an output until the kept traces of all nodes are known up to `wait` after it, and then says
 /// which those are, or that they are in doubt. Times are by the WAL's clock.
 ///
+/// `openwit_follower_oldest_seconds` leaves out the planned wait, and throttling does not lengthen the wait. `drain`
+/// waits for the held rows; without another node, traces that clients are still sending then arrive incomplete.
+///
 /// Owned by the handoff's thread, except for the methods that the finder's thread calls.
 final class KeptTraceGate {
     /// A trace stays kept for so long after the row that has made it so: the promised ten minutes, and a margin.

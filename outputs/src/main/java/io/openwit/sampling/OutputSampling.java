@@ -26,6 +26,12 @@ import java.util.random.RandomGenerator;
 
 /// Tells the handoff of one output when it may send a batch, and which of its traces. It also raises the alarm
 /// `output-keeps-all`. Owned by the handoff's thread, once that has started.
+///
+/// The output sends all traces if Postgres or another ingest node has been silent for a minute, another node has more
+/// than 6 minutes of its WAL left to read, a clock has jumped by more than a second, or the set of kept traces is full.
+/// It also does so after a WAL was damaged or lost, Postgres was restored, or the node was away for a day. Outputs
+/// share their kept traces if they have the same name, or the same conditions and `tenants`, so an edit may reach the
+/// nodes at different times.
 public final class OutputSampling implements HandoffGate {
     private static final String CHANGED = "select.keep_traces has changed while rows were waiting";
 

@@ -11,6 +11,9 @@ import java.util.function.LongSupplier;
 /// If such a follower is more than `max_lag_bytes` behind, it skips all but the last half of that. If it is stalled or
 /// far behind, and the WAL needs the room of its oldest segment, it skips that segment.
 ///
+/// An output can still throttle clients if it cannot write the record of a gap, or if `max_lag_bytes` is near the size
+/// of the WAL. A skip does not end the alarm `output-failing`, which stands until the backend takes rows again.
+///
 /// Owned by the follower's thread.
 public final class BacklogSkipPolicy {
     /// Minimum time between two gaps, so that the WAL can recycle the freed segments first.

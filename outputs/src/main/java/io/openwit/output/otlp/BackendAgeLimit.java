@@ -16,6 +16,9 @@ import java.util.stream.LongStream;
 ///
 /// Each queue has one. Times are those of [InFlightOtlpBatch#times]. Owned by the sender's thread.
 ///
+/// Before a restore, replay or redrive sends rows that are older than five minutes, it tries the oldest one alone.
+/// Loki's limit differs between streams, so Loki may have stored some of the rows that count as refused.
+///
 /// Source: Loki's `pkg/distributor/distributor.go`, and `Push` in its `pkg/ingester/stream.go`.
 final class BackendAgeLimit {
     private static final Pattern ABOUT_AGE =

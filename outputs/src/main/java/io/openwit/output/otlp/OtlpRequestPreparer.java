@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// Divides the backlog of a sender's queues into [PreparedRequests] for the pool. It reads the batches and chooses
 /// their rows, in their order. Each batch goes to the pool at most once.
 ///
+/// An output uses only one core if `select` leaves out over three quarters of the rows, or if `max_request_bytes`
+/// exceeds its default.
+///
 /// Owned by the sender's thread.
 final class OtlpRequestPreparer {
     /// Rows differ in size, so the estimate for a request stays a little below its limit.

@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
 /// For exceptions to the last case, see [BackendMisconfigurationProbe] and [BackendAgeLimit].
 /// The [OutputRateLimit] applies to all requests, also to those that are sent again.
 ///
+/// The halving sends good rows several times, and counts against a backend's rate. A failing queue sends one request at
+/// a time, and so do a restore, a replay and a redrive of logs. If the requests of several queues hang, they can use up
+/// `max_in_flight_bytes`, and the other queues wait until the timeout.
+///
 /// Times are those of the monotonic clock. Owned by one thread.
 final class OtlpSender implements AutoCloseable {
     /// After this many rejected rows in a row, the backend probably rejects all. One random row then decides for each

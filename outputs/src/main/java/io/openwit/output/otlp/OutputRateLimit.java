@@ -11,6 +11,9 @@ import java.util.Optional;
 /// nothing more until that time has passed, so busy senders take turns. A request counts whatever its answer is, and
 /// an idle or failing output saves up only [#SLACK_NANOS].
 ///
+/// A single second can exceed the limit by about one request. A drain and a stop keep to the limit too, so a stop
+/// leaves the rest in the WAL after `shutdown.timeout_ms`.
+///
 /// Thread-safe.
 public final class OutputRateLimit {
     private static final long SECOND_NANOS = 1_000_000_000L;

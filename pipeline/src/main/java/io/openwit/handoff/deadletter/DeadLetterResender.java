@@ -26,6 +26,8 @@ import java.util.Optional;
 /// Sends dead letters to the endpoint again, each under its own batch id, so that the endpoint stores it once. A dead
 /// letter that is taken is removed, and one that is rejected stays. An OTLP backend would store a duplicate, so a dead
 /// letter of which it takes some rows shrinks to the others.
+///
+/// A redrive goes to the same server, or to the tenant's present server if the node has forgotten the old one.
 public final class DeadLetterResender implements Resend.Listener {
     private final BatchDeadLetterStore deadLetters;
     private final Map<BatchId, BatchDeadLetter> sent = new HashMap<>();

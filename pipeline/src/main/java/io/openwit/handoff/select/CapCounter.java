@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// A tenant gets a further group only while it has fewer than are free. Beyond that, its members count in one group
 /// for each service, and when those are used up in the same way, in one group for the rest.
 ///
+/// A restart or a change of the output resets the counts, so the output may send twice the limit in that minute.
+///
 /// Owned by one thread, except for [#capped] and [#forgetCapped].
 public final class CapCounter {
     /// The memory of all groups.

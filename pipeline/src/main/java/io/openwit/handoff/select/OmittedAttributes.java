@@ -22,6 +22,9 @@ import java.util.stream.IntStream;
 
 /// `select.omit`: removes attributes from logs and spans, and from their resources, scopes, events and links. It lets
 /// all rows through. Metric points keep their attributes, which identify their series. Thread-safe.
+///
+/// An entry also removes the repetitions of a key, and a resource's entity references lose the key as they do with the
+/// rule `drop`.
 public final class OmittedAttributes implements RowCondition {
     public static final OmittedAttributes NONE = new OmittedAttributes(List.of());
 

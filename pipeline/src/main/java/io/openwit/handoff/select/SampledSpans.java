@@ -8,6 +8,11 @@ import java.util.BitSet;
 /// The spans of one batch that only `select.sample` lets through. Each stands for others that were left out, and the
 /// threshold in its tracestate tells the backend for how many. Immutable.
 ///
+/// The threshold is also in the output's dead letters, restores and replays, while storage, the WAL and the archive
+/// keep the span as it came. The other entries of the tracestate stay, up to its limit of 32. If `ot` would exceed 256
+/// bytes, the span leaves without a threshold. If an earlier sampler has written no threshold, the weights add up only
+/// to the spans that the node has received.
+///
 /// Design note: a sender keeps this from the selection until its last retry, because the kept traces change meanwhile.
 public final class SampledSpans {
     public static final SampledSpans NONE = new SampledSpans(new TraceSampler(1), new BitSet());

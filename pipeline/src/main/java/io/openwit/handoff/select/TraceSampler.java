@@ -18,6 +18,10 @@ import java.util.function.IntPredicate;
 /// T = (1 - share) × 2^56. So a smaller share keeps a subset of the traces of a larger one. An explicit randomness in
 /// the tracestate does not decide, because log records have no tracestate and would part from their spans.
 ///
+/// Behind a consistent sampler that uses the trace id, `sample_by: trace_id` sends its share of the original traces,
+/// and so all that it gets if both shares are equal. A change of `sample_by` chooses other traces, so traces in
+/// progress arrive incomplete.
+///
 /// Source: OpenTelemetry specification, "TraceState: Probability Sampling". T has all 56 bits, as in
 /// `ProbabilityToThreshold` of the Collector's `pkg/sampling`.
 ///

@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An output keeps its record through a new name, or through a new account or address. Files with its address and
 /// account count first, and those with only its name count for the other batches.
+///
+/// The record lacks rows that are older than the output or the record, or that came from a lost WAL. It also lacks rows
+/// that an output of the account has never processed, because that output was removed or has skipped them. A backfill
+/// skips a batch until all outputs of the account have processed it, and skips the five minutes of a damaged file.
 public final class SentRecord {
     private static final Rows UNKNOWN = new Rows(false, false, false, new BitSet(), new BitSet(), new BitSet());
 

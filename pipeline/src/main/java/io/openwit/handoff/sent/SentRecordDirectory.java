@@ -14,6 +14,10 @@ import java.util.SequencedMap;
 import java.util.random.RandomGenerator;
 
 /// The sent record on a node's disk, in `archive/sent/2026-11-24/`. No other writer touches the files of this one.
+///
+/// A file is part of a backup, and is deleted with its batches, but an eviction spares it until it is uploaded. It has
+/// only batch ids and a bit for each row, so an erasure finds nothing in it to delete. A power cut can lose the last
+/// entries, but only for an output without `signals`, `tenants` and `select`.
 public final class SentRecordDirectory implements SentRecordStore {
     private static final String FOLDER = "sent";
 

@@ -7,6 +7,9 @@ import java.util.regex.Pattern;
 /// What a backend's words say about a rejection, where its status misleads. Many backends answer 400 for any error,
 /// and rows must not become dead letters because of a wrong path or compression.
 ///
+/// If the output does not recognise the text of Prometheus's 500 for a bad point, later metrics wait until an operator
+/// sets the batch aside. Loki answers 260 under `block_ingestion_until`, and the rows wait.
+///
 /// Sources: the Collector's `otlpreceiver` and `confighttp`, VictoriaMetrics' `protoparserutil` and `httpserver`,
 /// `DecodeOTLPWriteRequest` and `FromMetrics` of Prometheus, Loki's `validation`, Mimir's `distributor`, and the gRPC
 /// libraries for Go, C++, .NET and Rust.
