@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A Flask service and a Java service run under their auto-instrumentation, with only the variables of `docs/sdks.md`.
-/// They send to the node of `docs/sampling.md`, which passes everything on to the node of `docs/collector.md`. A third
+/// They send to the node of `docs/cost.md`, which passes everything on to the node of `docs/collector.md`. A third
 /// node stands for the backends of both pages, each under a tenant of its own.
 @Tag(Effort.WIDE)
 @Tag(Effort.NIGHTLY)
@@ -69,7 +69,7 @@ class InstrumentedServicesTest {
         collector = start("collector", example("collector", "yaml")
                 .replace("\"http://jaeger.example:4317\"", backend("grpc", "jaeger"))
                 .replace("\"https://otlp.vendor.example\"", backend("http", "vendor")));
-        sampling = start("sampling", example("sampling", "yaml")
+        sampling = start("sampling", example("cost", "yaml")
                 .replace("\"https://otlp.vendor.example\"", backend("http", "sampled"))
                 .replace("outputs:\n", "outputs:\n  - {name: all, otlp: {endpoint: '%s'}}\n"
                         .formatted(collector.url("http", ""))));
@@ -133,7 +133,7 @@ class InstrumentedServicesTest {
     }
 
     static Stream<String> queries() throws IOException {
-        return Stream.concat(examples("sampling", "sql"), examples("sql", "sql"));
+        return Stream.concat(examples("cost", "sql"), examples("sql", "sql"));
     }
 
     @ParameterizedTest

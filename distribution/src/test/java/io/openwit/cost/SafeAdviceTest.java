@@ -111,7 +111,7 @@ class SafeAdviceTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cost", "sampling", "collector"})
+    @ValueSource(strings = {"cost#Rate-limit repeated logs", "cost#Tail sampling", "collector"})
     @Tag(Effort.WIDE)
     void exampleOfTheManualLetsThroughTheNextErrors(String page) throws Exception {
         for (Shape shape : Shape.values()) {
@@ -135,11 +135,11 @@ class SafeAdviceTest {
         repeat(50, () -> traffic.request(Sdk.JAVA, "/cart", 200));
         traffic.sendTo(archive);
 
-        assertThat(sentWithExample("cost")).isEqualTo(100 + 50);
+        assertThat(sentWithExample("cost#Rate-limit repeated logs")).isEqualTo(100 + 50);
     }
 
     @ParameterizedTest
-    @CsvSource({"sampling, JAVA", "sampling, PYTHON", "collector, JAVA", "collector, PYTHON"})
+    @CsvSource({"cost#Tail sampling, JAVA", "cost#Tail sampling, PYTHON", "collector, JAVA", "collector, PYTHON"})
     @Tag(Effort.WIDE)
     void manualDropsAHealthCheckButNoOrderThatCallsOne(String page, Sdk sdk) throws Exception {
         traffic.child(traffic.luckyRequest(sdk, "/healthz", 200), sdk, "/db", 200);
@@ -411,9 +411,15 @@ class SafeAdviceTest {
     }
 
     /// Runs the output `vendor` of the page's first configuration that has one.
+    ///
+    /// @param page its name, or `NAME#HEADING` to begin at that section
     private long sentWithExample(String page) throws Exception {
+        String[] nameAndHeading = page.split("#");
+        String text = Files.readString(Path.of("docs", nameAndHeading[0] + ".md"));
+        int start = nameAndHeading.length == 1 ? 0 : text.indexOf("\n## " + nameAndHeading[1] + "\n");
+        assertThat(start).as(page).isNotNegative();
         String example = Pattern.compile("(?s)```yaml\n(.*?)```")
-                .matcher(Files.readString(Path.of("docs", page + ".md")))
+                .matcher(text.substring(start))
                 .results().map(found -> found.group(1)).filter(yaml -> yaml.contains("name: vendor")).findFirst()
                 .orElseThrow();
         Path file = Files.writeString(data.resolve("example.yaml"), example);
