@@ -6,6 +6,15 @@
 Each day is one SQLite file. A changed day gets a new file, because SQLite would keep the words of deleted rows.
 """
 
+# One new row rebuilds its whole day, and the index can be several times as large as the archive.
+# After a crash or the exit code 1, run the update again.
+#
+# The script needs the right to read the data directory; the node can keep running.
+# It cannot read a copy of `archive.url`, because the bucket holds packs instead of streams. It verifies no checksums.
+# In a search, characters such as `*` and words such as `OR` have no special meaning, and case does not matter.
+# Each found row is a line of JSON, and the latest arrival day comes first.
+# To feed another search engine, keep the function `read_batches`, and drop the batch ids that you have seen.
+
 import fcntl
 import json
 import os

@@ -39,6 +39,10 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /// Objects in S3, or in a store with its API.
+///
+/// The store must support version 2 of listings. A truncated listing without a token for the rest is an error, so no
+/// recovery or cleanup takes a part of the objects for all of them. A host name with an underscore works neither with
+/// TLS nor with MinIO.
 final class S3ObjectStore implements ObjectStore {
     private static final Logger LOG = Logger.getLogger(S3ObjectStore.class.getName());
 

@@ -7,6 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// How batches are divided among the listed endpoints: `handoff.flight.spread`.
+///
+/// With [#NODE] and consecutive numbers in `node.id`, the load is even if the number of storage nodes divides that of
+/// ingest nodes. When the list or the spread changes, a backlog still goes to its earlier storage node, and a dead
+/// letter may go to the present one. No node checks that all listed storage nodes have the same lake.
 public enum EndpointSpread {
     /// Each tenant has one endpoint, which is the same on all ingest nodes.
     TENANT,

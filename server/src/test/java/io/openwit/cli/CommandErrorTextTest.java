@@ -25,7 +25,7 @@ final class CommandErrorTextTest {
             admin.bind: 0.0.0.0                             | security.md#tokens
             outputs: [{name: vendor, otlp: {timeout: x}}]   | outputs.md
             metastore.postgres.connection_string: x         | postgres.md
-            lake.warehose: x                                | lake.md
+            lake.warehose: x                                | storage.md#the-lake
             deployment.role: handoff                        | reference/configuration.md
             [lake]                                          | reference/configuration.md
             """)

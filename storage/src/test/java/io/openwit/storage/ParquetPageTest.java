@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// The calls of `docs/engines.md` read the directory of a storage with several tenants, signals and days.
+/// The calls of `docs/sql.md` read the directory of a storage with several tenants, signals and days.
 @Tag(Effort.WIDE)
 class ParquetPageTest {
     private static final long DAY = 86_400_000_000_000L;
@@ -61,7 +61,7 @@ class ParquetPageTest {
 
     private static String call(String program) throws IOException {
         Matcher block = Pattern.compile("### " + program + "\n\n```\\w+\n(.*?)```", Pattern.DOTALL)
-                .matcher(Files.readString(Path.of("docs/engines.md")));
+                .matcher(Files.readString(Path.of("docs/sql.md")));
         assertThat(block.find()).as("a call of " + program).isTrue();
         return block.group(1);
     }

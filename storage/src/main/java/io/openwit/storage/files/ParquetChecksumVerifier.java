@@ -24,6 +24,10 @@ import java.util.logging.Logger;
 /// Files of earlier releases have no [ParquetFileChecksums]. Such a file is checked once as far as Parquet allows, and
 /// its checksums of that moment are noted below `checksums/`. A note is not forced: if it is lost or damaged, it is
 /// made again.
+///
+/// In a file without checksums, damage from before the first check is found only by decoding the file. A flipped bit
+/// can therefore go unnoticed, also in `lake import`, or make queries fail without an alarm. The operator can then
+/// delete the day, and restore it if the archive still has all of it.
 public final class ParquetChecksumVerifier {
     private static final Logger LOG = Logger.getLogger(ParquetChecksumVerifier.class.getName());
     private static final String KIND = "checksums";

@@ -25,6 +25,10 @@ import java.util.logging.Logger;
 /// jump, no further days are dropped or rejected. A clock that has skipped a whole day needs six hours. Days that have
 /// been dropped stay rejected, unless the clock goes back. They are forced to the file `retention` before any Parquet
 /// file is deleted, unless the disk is full.
+///
+/// A new node cannot tell that its clock is days ahead, so it rejects good rows as too old. The sources reject rows by
+/// their exact age, so they still accept some rows of the last dropped day. A standalone node with separate storage
+/// does not reject old rows at all. Storage rejects such batches, and they become dead letters.
 public final class RetentionDecider {
     public static final long TRUST_NANOS = 600_000_000_000L;
 

@@ -30,6 +30,9 @@ import java.util.regex.Pattern;
 ///
 /// A note beside each batch names its partition, so that queries can be warned without reading rows that may end the
 /// process.
+///
+/// A batch without its note `ID.arrows.partition` may have rows of any tenant, so it affects all queries. If a
+/// conversion has crashed the process three times, the staging file's batches of that partition are moved here.
 public final class StorageQuarantine {
     static final String BATCH_SUFFIX = ".arrows";
 

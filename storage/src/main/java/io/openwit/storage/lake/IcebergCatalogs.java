@@ -27,6 +27,9 @@ import org.apache.iceberg.rest.auth.AuthProperties;
 import org.apache.iceberg.rest.auth.OAuth2Properties;
 
 /// Opens the Iceberg catalog that the configuration names.
+///
+/// The REST client ignores the environment's proxy. It uses a proxy only if the properties `rest.client.proxy.hostname`
+/// and `rest.client.proxy.port` name one.
 final class IcebergCatalogs {
     /// Other engines must give the JDBC catalog this name, because its rows have it.
     private static final String NAME = "openwit";

@@ -15,6 +15,8 @@ import org.apache.iceberg.types.Types;
 import org.apache.iceberg.types.Types.NestedField;
 
 /// The columns and the partitions of a table.
+///
+/// PyIceberg returns an empty list where a list of structs, such as `events`, is null.
 public final class LakeTableSchema {
     /// However many tenants there are, a staging file becomes this many files at most for each signal and day.
     public static final int BUCKETS = 16;

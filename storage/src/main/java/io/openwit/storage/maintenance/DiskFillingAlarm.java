@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The alarm compares what storage holds and adds with what is free. So the files of other programs count only by the
 /// room that they leave. The alarm ends at other thresholds than it begins, so that it does not flap.
+///
+/// A size limit that fits on the volume turns the warning off, because retention then deletes rows before the disk is
+/// full. The forecast ignores the growth of the archive and of other programs. The reserve of the WAL does not count as
+/// free, because clients are throttled there.
 final class DiskFillingAlarm {
     private static final long HOUR_NANOS = 3_600_000_000_000L;
 

@@ -14,6 +14,9 @@ import java.util.concurrent.FutureTask;
 
 /// Moves local files to the object store, several at a time, because each request takes tens of milliseconds there.
 /// Used by one thread.
+///
+/// With the default intervals, a node that gets all three signals makes 360 PUTs an hour for one tenant, and 5,760 for
+/// 1,000 tenants. Above 8,300 rows a second it makes proportionally more, because `flush_rows` closes files earlier.
 public final class LakeUploader implements Closeable {
     /// A further upload waits for the oldest one.
     private static final int MAX_IN_FLIGHT = 8;

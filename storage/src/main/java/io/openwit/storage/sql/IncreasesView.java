@@ -20,6 +20,17 @@ import java.util.Optional;
 /// Design note: the sort carries a hash of the series, and a join adds its columns, because sorting the maps takes
 /// three times as long. The files are read twice, because keeping the maps of all points costs as much as reading them
 /// again.
+///
+/// A series continues if its start time changes but is not after the previous point. It also continues if its resource
+/// only gains or loses attributes, and keeps its start time or its `service.instance.id`. If the resource loses one
+/// attribute and gains another, the series continues only across one of these changes.
+///
+/// A series has several writers if at least three points conflict with another point of the same time, or drop in a way
+/// that a restart does not explain. They must number at least a third of all drops. A series also has several writers
+/// if it drops at least three times, to levels that rise along a straight line.
+///
+/// `histogram_quantile` adds exponential histograms at the lowest scale of the group, which is at most 8, and with its
+/// widest zero bucket. 8 million of their buckets fit into 512 MiB.
 final class IncreasesView {
     static final String NAME = "increases";
 

@@ -19,6 +19,10 @@ import java.util.stream.Stream;
 ///
 /// Wherever the engine would order such values, it gets their sort keys instead, from the macro [#SORT_KEY]. A key
 /// contains its text, so `max` can return the text as it is stored.
+///
+/// If the columns come from `columns(…)`, a pivot, or `*` of a join with `using`, and one is an attribute value,
+/// `order by` a position or `all` has two limits. A second column of the same name gets a suffix, as in `n_1`. With
+/// `distinct on`, or with an attribute value in a list or a struct, the query fails and must name its columns.
 final class SqlOrderRewriter {
     static final String SORT_KEY = "openwit_sort_key";
 

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// that a macro mentions twice, the left side of `between` and `in`, the body of a lambda, the source of a pivot, the
 /// expression behind an alias, and a common table expression that is `not materialized`. It computes other common table
 /// expressions once. [SqlParserExpansionLimit] counts the copies that the parser makes.
+///
+/// Joins have no such limit, so the planning of over a thousand joins can exceed the time limit by seconds.
 final class SqlPlannerExpansionLimit {
     /// Maximum number of expressions that the copies add to a statement.
     static final int MAX_COPIED_EXPRESSIONS = 50_000;

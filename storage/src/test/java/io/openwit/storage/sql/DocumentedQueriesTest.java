@@ -40,8 +40,11 @@ class DocumentedQueriesTest {
             Pattern.compile("(?:openwit query|/api/query -d).*? (\"|')(select .*?)\\1(?: |\n)");
     private static final Pattern OF_CONSOLE = Pattern.compile("(?s)`(select .*?)`");
 
-    /// Their blocks are for other engines, or for Postgres.
-    private static final Set<String> OTHER_SQL = Set.of("engines.md", "postgres.md", "archive.md", "recovery.md");
+    /// The blocks of these sections are for other engines.
+    private static final Pattern OTHER_ENGINES = Pattern.compile("(?s)\n## Other engines.*?(?=\n## |\\z)");
+
+    /// A block for Postgres creates the role, or reads one of OpenWit's tables.
+    private static final Pattern FOR_POSTGRES = Pattern.compile("(?i)create role |from openwit_");
 
     /// Each line has a part of a query, and the distinct rows of its answer without times, in the order of their texts.
     private static final String ANSWERS = ClasspathText.read("/sql/documented-answers.txt");
@@ -85,8 +88,8 @@ class DocumentedQueriesTest {
             for (Path page : pages.filter(path -> path.toString().endsWith(".md")).sorted().toList()) {
                 String text = Files.readString(page);
                 COMMAND.matcher(text).results().forEach(found -> queries.add(found.group(2)));
-                BLOCK.matcher(OTHER_SQL.contains(page.getFileName().toString()) ? "" : text).results()
-                        .forEach(found -> queries.add(found.group(1)));
+                BLOCK.matcher(OTHER_ENGINES.matcher(text).replaceAll("")).results().map(found -> found.group(1))
+                        .filter(FOR_POSTGRES.asPredicate().negate()).forEach(queries::add);
             }
         }
         OF_CONSOLE.matcher(Files.readString(Path.of("server/src/main/resources/console/sql.js"))).results()

@@ -26,6 +26,9 @@ import org.apache.iceberg.io.CloseableIterable;
 ///
 /// A file of such a day that is still in the ledger is committed as any other, and a later run removes it. The claims
 /// of its day stay until then, so a batch is claimed as long as its rows are stored.
+///
+/// One tenant with `days: 0` keeps all days in the table. Tenants with fewer days lose their rows earlier, by a rewrite
+/// of the files. A file in which another engine has mixed days stays until its last day is dropped.
 record LakeDayExpiry(LakeMaintenanceContext context) {
     private static final Logger LOG = Logger.getLogger(LakeDayExpiry.class.getName());
 

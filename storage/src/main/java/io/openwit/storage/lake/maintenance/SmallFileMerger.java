@@ -31,6 +31,9 @@ import org.apache.iceberg.util.SnapshotUtil;
 ///
 /// The commit fails if a source has left the table or has got a delete file since the round began. So no row is doubled
 /// or brought back, whatever other nodes and engines do.
+///
+/// Merges cost a GET and later a DELETE for each uploaded file, and a PUT for every seven files. They share one thread
+/// with the other maintenance, so they can fall behind in a busy lake.
 final class SmallFileMerger {
     /// Older uploads are not committed, so that they cannot have been deleted as orphans.
     static final Duration MAX_ATTEMPT = Duration.ofHours(1);

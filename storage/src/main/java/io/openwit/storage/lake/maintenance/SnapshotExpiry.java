@@ -25,6 +25,9 @@ import org.apache.iceberg.util.SnapshotUtil;
 ///
 /// Design note: an [UnreferencedObjectSweep] deletes, and not Iceberg. Iceberg holds all names in memory, knows nothing
 /// of the ledger, and deletes a file that another engine has removed and added again.
+///
+/// The expiry of a busy table costs about 3,000 GETs plus one for each older manifest, 200 DELETEs, 2 PUTs, and a LIST
+/// for each 1,000 objects. The search for orphans costs the same GETs and LISTs, twice if there are orphans.
 final class SnapshotExpiry {
     /// A reader may use a snapshot for this long after the next one has replaced it.
     static final Duration KEEP = Duration.ofHours(6);

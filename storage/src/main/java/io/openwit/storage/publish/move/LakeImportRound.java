@@ -34,6 +34,10 @@ import java.util.random.RandomGenerator;
 
 /// One publish of an import: it collects local files, copies their unclaimed batches, and publishes the copies.
 /// Used once, on the housekeeper's thread, so that no file is merged, dropped or erased meanwhile.
+///
+/// The import recognises a batch only by its id. If two ingest nodes have sent the same rows to two storage nodes, the
+/// lake gets both copies. A file of an earlier release stays behind if one column of a row group exceeds a sixth of the
+/// heap; a higher `memory.max_memory_gb` lets the import copy it.
 final class LakeImportRound {
     /// Names in one query of the ledger.
     private static final int NAMES_AT_ONCE = 20_000;

@@ -24,7 +24,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// PyIceberg or Spark in a process of its own, started with the lines of `docs/engines.md`. Used by one thread.
+/// PyIceberg or Spark in a process of its own, started with the lines of `docs/sql.md`. Used by one thread.
 public final class OtherReader implements AutoCloseable {
     private static final Path CLIENTS = Path.of("distribution/src/test/clients").toAbsolutePath();
     private static final Path JDKS = Path.of("/usr/lib/jvm");
@@ -108,7 +108,7 @@ public final class OtherReader implements AutoCloseable {
 
     /// The first block of Python below a heading, with the addresses of the test.
     private static String recipe(String heading, String postgres, ObjectUrl warehouse) throws IOException {
-        String page = Files.readString(Path.of("docs/engines.md"));
+        String page = Files.readString(Path.of("docs/sql.md"));
         Matcher block = Pattern.compile("(?s)\n" + heading + "\n.*?```python\n(.*?)```").matcher(page);
         assertThat(block.find()).as(heading).isTrue();
         URI database = URI.create(postgres);
