@@ -37,6 +37,9 @@ import java.util.function.LongConsumer;
 /// letters, Postgres and Parquet files without checksums are copied unchecked. A run also fails if the node starts
 /// meanwhile.
 ///
+/// Design note: a hold in the node would let a slow backup fill the WAL. For hard links all writers would have to
+/// pause, and a killed backup would keep erased rows.
+///
 /// @param acceptsDamage whether a complete backup is replaced although the node's files are damaged
 /// @param maxOpenFiles how many files of the node may be pinned at once
 /// @param progress receives the bytes copied so far
