@@ -21,6 +21,8 @@ import java.util.Optional;
 /// The marks change in place, so the checksum cannot cover them. There are two, so that one flipped bit neither hides
 /// an open dead letter nor brings back one that was sent.
 ///
+/// A line without `done` has only one mark, so a flip of its `open` digit goes unnoticed.
+///
 /// @param from where the line begins in its file
 /// @param to where it ends, without the line break
 record DeadLetterLine(int from, int to, State state) {

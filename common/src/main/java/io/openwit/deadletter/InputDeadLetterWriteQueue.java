@@ -24,6 +24,9 @@ import java.util.function.BooleanSupplier;
 /// queued dead letters are written and forced together. Any thread may add dead letters; one thread calls [#step].
 ///
 /// The queue needs no limit of its own, because each request keeps its permits until its dead letters are settled.
+///
+/// A recognised retry adds no dead letter if its gateway has synced those of the first attempt. Otherwise both attempts
+/// have dead letters, and their rows are stored once if both are redriven within the window of requests.
 public final class InputDeadLetterWriteQueue implements OnDemandStepper {
     /// No further request joins a write of this size.
     private static final long MAX_BYTES = 16 << 20;

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The recipe of docs/kafka.md for Kerberos, against MIT's KDC.
+/// The recipe of docs/reference/kafka.md for Kerberos, against MIT's KDC.
 @Tag(Effort.WIDE)
 class KafkaKerberosTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// A key is matched under each of its names: as it was sent, without the number of a repeated key, renamed, and in the
 /// configured letter case. A key inside a value is also matched with the keys around it in front, joined by dots.
 /// With `nested`, the letter case does not count. It always counts for `redact.except`, which leaves values in clear.
+///
+/// Even without `nested`, the rules apply to the top-level fields of JSON inside the text of a log line, such as
+/// Docker's `log`.
 public final class AttributeDropAndHashRules {
     /// The verdict on a key that no rule names. It also stands for the row, which is around the attributes.
     public static final Verdict KEPT = new Verdict(false, false, List.of());

@@ -14,6 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies `redact` to a log line as a whole, and to the pieces into which the line is cut. A search of one piece
 /// misses a match that needs the text around it, so the pieces keep the marks of their line. Not thread-safe.
+///
+/// If a match spans several fields, each field loses its part of the match, and so does a key that neither the pattern
+/// nor a schema names. The line's time fills its column even if a pattern matches it, but an id does not.
+///
+/// In JSON that stays a text, `drop` and `hash` come first, so a pattern that needs a member which they have changed
+/// does not match there.
 public record LineSearcher(Redactor redactor, AttributeDropAndHashRules rules) {
     private static final byte[] AFTER_KEY = {'"', ':'};
 

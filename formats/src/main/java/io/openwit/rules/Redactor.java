@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Keys and whole numbers are searched too, because a wrapper makes a line a text, and the result must not depend on
 /// the wrapper. A double with a fraction is not searched, because its digits match by chance.
+///
+/// Attributes whose keys get the same mask are numbered, as `<email>` and `<email>#2`, but a key stays if the schema,
+/// `rename`, `hash` or `set` spells it out. Entity references, times, counters and the values of metric points are not
+/// searched.
 public final class Redactor {
     /// Most bytes by which replacements may lengthen the texts of a request.
     public static final int MAX_GROWTH_BYTES = 32 << 20;

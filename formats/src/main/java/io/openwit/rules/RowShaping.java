@@ -16,6 +16,9 @@ import java.util.stream.Stream;
 
 /// The rules that take a row as a whole: `parse`, `discard` and `set`, in this order. They run before the schema and
 /// the rules for keys.
+///
+/// `discard` does not apply again to a dead letter that was kept under `drop`, `hash` or `redact`. In `set`, an
+/// expression of an entry without a signal must fit all three signals, and an empty result removes a name.
 public record RowShaping(List<ParseRule> parse, List<DiscardRule> discard, List<SetRule> set) {
     public static final RowShaping NONE = new RowShaping(List.of(), List.of(), List.of());
 

@@ -21,6 +21,8 @@ import java.util.regex.Pattern;
 ///
 /// A text from a file that `copytruncate` has emptied also begins with NULs. It is left as it is.
 ///
+/// A payload of only printable text counts as text, so `format: text` stores it even if it is Avro.
+///
 /// @param start where the payload begins, counted from the value's position
 public record SchemaRegistryRecord(Content content, int start) {
     public static final String ID_HEADER = "__value_schema_id";

@@ -13,6 +13,9 @@ import picocli.CommandLine.Option;
 
 /// The options that let `deadletter ls` and `deadletter redrive` reach all nodes, each of which keeps its own dead
 /// letters.
+///
+/// The commands do not know a node that has been down for an hour, or that went down before all the others last
+/// started.
 final class DeadLetterNodesOptions {
     @Option(names = "--cluster",
             description = "Reaches all gateways and ingest nodes of the cluster, and exits with 0 only if all have"

@@ -12,6 +12,9 @@ import java.util.function.Function;
 /// Keeps the entity references of a resource true when its keys change.
 ///
 /// Source: OpenTelemetry's `common.proto`, "EntityRef": the keys must exist in the resource's attributes.
+///
+/// If a rule gives two keys the same name, a reference to the second key ends in `#2`, even at an OTLP output, which
+/// sends both keys without that suffix.
 public final class EntityReferences {
     private static final ObjectMapper JSON = new ObjectMapper();
 

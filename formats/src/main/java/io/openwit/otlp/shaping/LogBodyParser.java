@@ -10,6 +10,13 @@ import io.openwit.rules.RowShaping.ParseRule;
 import java.util.function.LongPredicate;
 
 /// Reads the fields in the body of a log record, for the rule `parse`. Owned by one thread.
+///
+/// The format `text` finds the time and the level in the first 4 KiB of the first line. It also finds the ids in
+/// Spring's `[TRACE-SPAN]` and `[app,TRACE,SPAN]` and in Python's `trace_id=TRACE span_id=SPAN`, but not in a member of
+/// JSON that `drop` or `hash` hides.
+///
+/// A message of logfmt replaces the body only if the body has nothing but pairs. A doubtful level gives no severity
+/// below INFO.
 public interface LogBodyParser {
     /// Begins a request.
     ///

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Design note: the SQL engine is not loaded for conditions, because a node that only forwards has no memory for it.
 /// `ConditionAgainstSqlTest` holds the two against each other.
+///
+/// Unlike in a query, classes such as `\p{So}` lack recent emoji and letters, and `\B` may match differently outside
+/// ASCII.
 public final class Condition {
     private final Signal signal;
     private final String text;

@@ -10,6 +10,9 @@ import java.util.function.Function;
 /// would fail.
 ///
 /// Source: DuckDB 2.0, "Text Functions" and "Regular Expressions"; `RE2::GlobalReplace`.
+///
+/// Unlike in a query, a function cuts its result after 4,194,304 characters, or `regexp_replace` after as many bytes,
+/// and JSON with more than 256 levels counts as no JSON.
 final class SqlFunctions {
     /// The call of each function. A `number` is whole, a parameter in quotes is a literal, and any other is a text.
     private static final List<String> USAGES = List.of(

@@ -12,6 +12,9 @@ import java.util.regex.Pattern;
 /// meanings, so an option counts only from its own program's name to the end of its command.
 ///
 /// Source: the manual pages of curl, and of the clients of MySQL and MariaDB.
+///
+/// The password stays in clear if its program stands directly after a long flag, or in an array after a letter that
+/// often takes a value, as in `["time","-p","mysql","-pX"]`.
 public final class CommandSecretFinder {
     private static final Pattern PROGRAM = Pattern.compile("(?:curl|(?:mysql|mariadb)(?:[-_]?(?:admin|backup|binlog"
             + "|check|dump|import|pump|sh|show|slap|upgrade))?)(?:\\.exe)?(?![^\\s\\x00\"',])");

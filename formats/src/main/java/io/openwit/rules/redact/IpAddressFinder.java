@@ -5,6 +5,8 @@ import static io.openwit.rules.redact.SensitiveValueClue.NOT_FOUND;
 import java.util.regex.Pattern;
 
 /// Marks IP addresses. Each method returns as [SensitiveValueClue#follow] does.
+///
+/// It misses tcpdump's `ADDRESS.PORT`, IPv6 in a host name, and `host-10-0-0-1` without a domain.
 final class IpAddressFinder {
     private static final int OCTETS = 4;
     private static final int OCTET_DIGITS = 3;

@@ -14,6 +14,9 @@ import java.util.regex.Pattern;
 /// In JSON without blanks, `token=\S+` matches up to the end of the line. So a match that covers several
 /// [LinePart]s is narrowed to the smallest ones in which the pattern matches too.
 ///
+/// A match is not narrowed to the groups of a `pattern` in a body of several lines, nor within an array, an object or a
+/// line that would bring the line to more than 50,000 values.
+///
 /// @param searched `marked`, or its original
 /// @param marked has no escapes
 record PatternMarker(CustomRedactionPattern pattern, int kind, SearchedText searched, SearchedText marked) {

@@ -6,6 +6,9 @@ package io.openwit.rules.redact;
 /// rsyslog does not escape `#` itself, so `#012` may as well be a part of a password.
 ///
 /// Source: rsyslog's manual, `$EscapeControlCharactersOnReceive`.
+///
+/// The replacement of a password therefore ends only at a blank: `password=x#011user=ann` loses the user too. A value
+/// directly after any other escape of rsyslog is missed.
 public final class RsyslogEscapes {
     public static final int BYTES = 4;
 

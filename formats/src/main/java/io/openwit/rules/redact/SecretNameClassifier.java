@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The suffixes of names are a fixed list, because most other suffixes describe a secret, as in `password_length` and
 /// `token_type`.
+///
+/// If `rename` gives an attribute another name, the stricter of its two names counts.
 final class SecretNameClassifier {
     /// Most bytes between a name and its sign or value.
     private static final int MAX_GAP = 16;

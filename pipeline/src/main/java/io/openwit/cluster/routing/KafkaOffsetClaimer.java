@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
 /// A reader's claims end at the offset that was the partition's end at the assignment. They end earlier 24,000 offsets
 /// after a record that no node has, because no reader runs further ahead of an unsettled record. The nodes keep claims
 /// in memory only.
+///
+/// A reader has no list of such nodes in a new group, after a reset of the offsets, or if the list did not fit into the
+/// commit. It then asks every ingest node, but does not wait for a standalone node that was stopped cleanly, or that
+/// died before the reader's first start.
 public final class KafkaOffsetClaimer {
     /// Limits one wait for the answers. The batch then asks again.
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

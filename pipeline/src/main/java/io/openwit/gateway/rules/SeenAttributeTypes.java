@@ -11,6 +11,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// The attributes that the rows of each tenant and signal have had since the start of this process, with their types.
 /// Thread-safe.
+///
+/// For `type_conflicts`, whole and fractional numbers count as one type. Types are compared before keys are normalised,
+/// so `userId` and `user_id` can have different types and still be stored under one key.
 public final class SeenAttributeTypes {
     /// Most keys of all tenants together. Each takes about 300 bytes, and up to 600 if it is long.
     static final int MAX_KEYS = 50_000;

@@ -13,6 +13,9 @@ import java.util.Properties;
 
 /// The attributes of OpenTelemetry's semantic conventions that have a stable successor with the same values. The
 /// resource file names its source.
+///
+/// An attribute keeps its old name if its successor has other values (`db.system`) or depends on the kind of span
+/// (`net.peer.name`). If `drop` or `hash` lists one of the names, old or stable, the same happens to the others.
 final class StableAttributeNames {
     private static final String TABLE = "/semconv/stable-attributes.properties";
 

@@ -28,6 +28,9 @@ import java.util.Optional;
 /// letter of which it takes some rows shrinks to the others.
 ///
 /// A redrive goes to the same server, or to the tenant's present server if the node has forgotten the old one.
+///
+/// The redrive of an output ends if its backend fails for 5 seconds, or throttles for more than 30 seconds without
+/// taking a row. Its dead letters keep the rows that were not taken.
 public final class DeadLetterResender implements Resend.Listener {
     private final BatchDeadLetterStore deadLetters;
     private final Map<BatchId, BatchDeadLetter> sent = new HashMap<>();

@@ -31,6 +31,9 @@ import java.util.stream.Stream;
 
 /// The dead letters of storage and of all outputs, with their threads. Its monitor is held while outputs change, and
 /// while a tenant is erased.
+///
+/// With `handoff.enabled: false`, storage's dead letters and their alarm remain until the operator enables it again and
+/// redrives them.
 public final class RecipientDeadLetterService implements FollowerService {
     /// Batches may use one half of `deadletter.max_bytes`. Kafka records and rejected rows have the other half.
     private static final int BATCHES_SHARE = 2;

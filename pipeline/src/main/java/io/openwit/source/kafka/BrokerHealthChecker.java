@@ -18,6 +18,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Checks whether Kafka can be read at all, and reports why not. Not thread-safe.
+///
+/// A broker never delivers a batch that exceeds about 10 seconds of the quota `consumer_byte_rate`. If the machine of
+/// the group's coordinator freezes, records wait about 20 seconds for another broker, and the alarm comes only if no
+/// broker answers for 40 seconds.
 final class BrokerHealthChecker {
     static final String THROTTLED = "the brokers throttle this node: raise its quota consumer_byte_rate, which must"
             + " also let the largest batch pass within the quota's window";

@@ -10,6 +10,10 @@ import java.util.stream.Stream;
 ///
 /// The brokers do not tell that limit. So a text stays whole unless they have refused one of its length, and is
 /// otherwise cut to the middle between the longest accepted and the shortest refused text.
+///
+/// A text loses its parts in this order: the records that are settled beyond the offset, the leader epoch, the list of
+/// ingest nodes, and the topic's id. With a limit of 1,024 bytes, as Azure Event Hubs has, it normally loses only the
+/// first part.
 final class CommitShortener {
     private int longestAccepted;
     private int shortestRefused = Integer.MAX_VALUE;

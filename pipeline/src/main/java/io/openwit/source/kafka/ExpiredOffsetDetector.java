@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It also saves the offsets of the other members, because the first node that returns gets all partitions. A saved
 /// offset can be stale, but all records before it are settled, so a partition that goes on there misses none.
+///
+/// The saved offsets are up to about 10 seconds old after a kill. With `latest`, the alarm can therefore name records
+/// that are in fact stored, and several nodes can report the same records.
 final class ExpiredOffsetDetector {
     private static final Logger LOG = Logger.getLogger(ExpiredOffsetDetector.class.getName());
 

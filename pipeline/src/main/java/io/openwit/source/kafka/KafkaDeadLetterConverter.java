@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A broker limits only the compressed size, so a record may be larger than the heap. Parts that exceed the limits here
 /// stay at the broker only, and the dead letter says so.
+///
+/// A value that needs fragments is left out if it exceeds two thirds of the share for records, or if rules for secrets
+/// would have to search it.
 final class KafkaDeadLetterConverter {
     /// A larger value is kept in [fragments][#fragment] of this size, or not at all.
     static final int MAX_VALUE_BYTES = 4 << 20;

@@ -8,6 +8,13 @@ import java.util.List;
 import java.util.Locale;
 
 /// The format of a topic's records. Each record holds one request.
+///
+/// An OTLP record with unknown fields and no rows of its topic's signal counts as undecodable. Protobuf does not name
+/// its type, so a nearly empty row of another signal, such as a span with only its ids, can pass for the topic's
+/// signal.
+///
+/// An `ndjson` record is undecodable if none of its lines is a JSON object, and a `text` record if it is binary. A line
+/// without a time is dated at its arrival if its record's timestamp is missing or absurd.
 public enum KafkaPayloadFormat {
     OTLP_PROTO(RequestEncoding.PROTOBUF),
     OTLP_JSON(RequestEncoding.JSON),

@@ -15,6 +15,9 @@ import java.util.Map;
 import java.util.Set;
 
 /// Commits the progress of each partition until the broker has confirmed it. Not thread-safe.
+///
+/// The property `auto.commit.interval.ms` sets the time between commits, one second by default. With a longer time,
+/// more records are read again after a crash, and dropped as duplicates.
 final class OffsetCommitter {
     /// Limits one commit. Brokers write a commit as one batch, and accept no batch above 1 MB (`message.max.bytes`).
     private static final int MAX_CHARS = 512 << 10;

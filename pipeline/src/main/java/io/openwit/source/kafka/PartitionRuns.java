@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A partition has only one run of metrics in flight, because workers, connections and retries would change the order
 /// of its points.
+///
+/// A run of metrics has up to 4 MiB, so a topic needs more partitions if each answer is slow, as it is with a WAL
+/// copy. With a lowered `batch_size`, or `batch_bytes` below 1 MiB, a run has only 256 KiB or one large record, and
+/// its batches may overtake each other.
 final class PartitionRuns {
     private final Map<TopicMapping.Stream, FetchedRun> open = new HashMap<>();
     private final Queue<FetchedRun> queued =

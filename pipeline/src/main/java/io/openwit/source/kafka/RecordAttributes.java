@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: OpenTelemetry's semantic conventions, `model/messaging/registry.yaml`. They name no header, so that prefix
 /// is the one of OpenTelemetry's Java agent.
+///
+/// Turning these attributes on or off causes no duplicates. Unless `nested` is false, `drop` and `hash` also match the
+/// name of a header alone.
 public final class RecordAttributes {
     public static final RecordAttributes NONE = new RecordAttributes(List.of(), List.of());
 

@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
 /// Notices topics that were deleted and created again under the same name, and reads them from their beginning. Kafka
 /// does not tell consumers about this. They would go on at the old offset, in the middle of other records. Not
 /// thread-safe.
+///
+/// A topic's id is not known yet if the group has read the topic only for a few seconds. Without the id, the node
+/// misses a recreated topic that already has as many records as the old one.
+///
+/// When the node sees a new id, it leaves its group and joins it again, which pauses its other topics for that time.
 final class RecreatedTopicRestarter {
     private static final Logger LOG = Logger.getLogger(RecreatedTopicRestarter.class.getName());
 

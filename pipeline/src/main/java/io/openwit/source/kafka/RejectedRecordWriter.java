@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A virtual thread does the writing. If the thread that polls Kafka waited for the disk, the group would take its
 /// partitions away. Only the rare record that is too large to copy makes that thread wait.
+///
+/// After a kill, an uncommitted record can become a dead letter twice.
 final class RejectedRecordWriter {
     private static final Duration NO_ROOM_PAUSE = Duration.ofSeconds(10);
     private static final Duration WAIT_FOR_OTHERS = Duration.ofSeconds(1);

@@ -9,6 +9,8 @@ import io.openwit.keys.ConfigValues;
 /// thread-safe.
 ///
 /// The runs wait in the source and not in the gateway's batches, so a stop or a rebalance can submit them at once.
+///
+/// While few records arrive, a run waits 100 ms by default, and its records count as lag meanwhile.
 final class RunLinger {
     /// The waiting runs may take this fraction of the source's bytes, and of the gateway's requests.
     private static final int SHARE = 8;

@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Design note: shippers write one line into each record, and a request costs several times as much as a line. A record
 /// with a flaw is read as a request of its own, so that its verdict and its dead letter do not depend on the run.
+///
+/// If a record causes an internal error, or an ingest node rejects its batch, the record is retried three times in a
+/// batch of its own, and then counts as undecodable.
 final class RunSubmitter {
     private static final Logger LOG = Logger.getLogger(RunSubmitter.class.getName());
 

@@ -17,6 +17,9 @@ import java.util.stream.Collectors;
 ///
 /// Both clients retry most faults in silence, so this class asks for [ReadEvidence] instead of waiting for errors. It
 /// also names the partitions that no member of the group has. Without a recent end, a partition has no lag.
+///
+/// The partitions of a dead member raise no alarm until its `session.timeout.ms` has passed. If Apache's admin client
+/// cannot log in, the alarm names no broker, and does not cover partitions that no member has.
 final class StalledPartitionWatch {
     /// Limits the lines of the alarm, and the partitions that one line names.
     private static final int MAX_NAMED = 10;

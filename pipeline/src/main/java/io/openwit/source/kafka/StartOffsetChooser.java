@@ -32,6 +32,8 @@ import java.util.stream.IntStream;
 /// Design note: only the source sets start positions, because the client's `auto.offset.reset` would skip records
 /// silently. With `latest`, the first member commits the ends of all partitions, so that a partition without an offset
 /// is known to be new.
+///
+/// With `auto_offset_reset: latest`, the first read of a topic waits until all its partitions have a leader.
 final class StartOffsetChooser {
     private static final Logger LOG = Logger.getLogger(StartOffsetChooser.class.getName());
 

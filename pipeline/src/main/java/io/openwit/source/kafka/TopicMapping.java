@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// `otlp_{signal}_{tenant}`. If the name does not give the signal or the tenant, the rule does, or the record's headers
 /// `signal` and `tenant`. If a name can be divided in several ways, `*` takes as much and a placeholder as little as it
 /// can, from left to right.
+///
+/// The service that a record names, or that `parse` finds in it, ranks above the topic's service. Rules see the
+/// resulting service, and `set` replaces it only with `overwrite`.
 public final class TopicMapping {
     private static final String SIGNAL = "{signal}";
     private static final String TENANT = "{tenant}";

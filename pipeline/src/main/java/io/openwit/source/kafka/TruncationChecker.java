@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Asks whether the partitions in the phase [CheckingTruncation] have lost their end, and returns them to the
 /// [StartOffsetChooser]. One query at a time runs in the background, because it can take seconds. Not thread-safe.
+///
+/// Without the topic's id or leader epochs, the node notices a lost end only if the partition ends before the node's
+/// offset, and `auto_offset_reset` then applies. So brokers should keep `unclean.leader.election.enable: false`.
 final class TruncationChecker {
     private static final Logger LOG = Logger.getLogger(TruncationChecker.class.getName());
 

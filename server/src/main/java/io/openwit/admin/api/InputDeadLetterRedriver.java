@@ -36,6 +36,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends dead letters to the gateway again. Each has a name that identifies it, so one that is sent twice
 /// is stored once. Thread-safe.
+///
+/// A whole Kafka record gets the format, service and attributes of the topic's present entry, while rejected rows keep
+/// the attributes that they had. A log without a time of its own keeps the time of its first arrival.
+///
+/// A redrive waits for a tenant's quota if that quota admits about 50 dead letters a second. With a lower quota, the
+/// throttled dead letters stay for a later redrive.
 final class InputDeadLetterRedriver {
     /// The prefix of the dead letters' names. A client cannot send such a name, because no header can contain a NUL.
     private static final String LETTER = "\0\0letter ";

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Translates librdkafka's properties for TLS, so that Apache's client trusts the same brokers and shows the same
 /// certificate.
+///
+/// An encrypted key must be in PKCS #8 even with librdkafka, because Apache's admin client looks up the topic ids. The
+/// system's CAs are those of `SSL_CERT_FILE` and `SSL_CERT_DIR` if these are set, and Apache's client adds the JVM's.
 final class JavaClientTls {
     private static final String VERIFICATION = "enable.ssl.certificate.verification";
 

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Design note: librdkafka's refresh callback would run on the thread that polls. A JAAS login handler would fail the
 /// creation of a client while the issuer is down.
+///
+/// With a librdkafka that asks the issuer itself, an issuer that has been down since the node's start raises only
+/// `kafka-unreachable`, and not `kafka-token-failing`.
 public final class KafkaLogin {
     private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 

@@ -23,6 +23,10 @@ import java.util.regex.Pattern;
 /// Reads the properties that say where the tokens of a login with `OAUTHBEARER` come from.
 ///
 /// Source: librdkafka's `CONFIGURATION.md`. The methods `file` and `aws_msk_iam` are OpenWit's own.
+///
+/// A login in the Java client's own names, such as `sasl.jaas.config`, is passed on unchanged if
+/// `sasl.oauthbearer.method` is not set. `sasl.oauthbearer.extensions` works with each method, and has `\,` for a comma
+/// within a value.
 final class TokenProperties {
     private static final String METHOD = "sasl.oauthbearer.method";
     static final String SCOPE = "sasl.oauthbearer.scope";

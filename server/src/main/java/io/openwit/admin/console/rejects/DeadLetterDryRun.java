@@ -22,6 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Shows what a redrive of one dead letter would store if the node had the rules of a draft.
+///
+/// The dead letter must be a record or rows, of at most 4 MiB. The draft may have no variable such as `${NAME}`, and
+/// its `hash_key_file` can name only the node's own file.
 final class DeadLetterDryRun {
     /// An answer names only the first errors of a draft.
     private static final int MAX_ERRORS = 5;
