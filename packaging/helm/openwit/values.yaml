@@ -12,7 +12,8 @@ image:
   pullSecrets: []
 
 secrets:
-  # The name of your own Secret. Without it, the chart makes one from the values below.
+  # The name of your own Secret. Without it, the chart makes one from the values below. Helm then stores the tokens,
+  # and you cannot rotate the nodes' token without an interruption.
   existing: ""
   # The token of each tenant, such as {shop: TOKEN}. The Secret gets only their hashes.
   clientTokens: {}
@@ -38,9 +39,11 @@ lake:
 
 objectStore:
   # A Secret whose key `credentials` has the profile [default] in AWS's format, for the lake, archive and WAL copy.
+  # Ingest pods get it only if `config` has archive.url or a WAL copy.
   secretName: ""
 
 # The name of your own ServiceAccount for the pods, such as one with a cloud role for Kafka or a bucket.
+# The chart creates no ServiceAccount.
 serviceAccountName: ""
 
 # Keys of OpenWit for all pods, nested as in its configuration file. They replace those that the chart sets.
@@ -54,6 +57,7 @@ config: {}
 #   volumeSize  of the data directory; Kubernetes lets no upgrade change it
 #   config      keys of OpenWit for this role alone
 # A role may also have its own serviceAccountName, storageClass, nodeSelector, tolerations and affinity.
+# Each role's disruption budget lets one pod be down, even its only one.
 roles:
   standalone: {replicas: 1, memoryGb: 2, cpu: 1, volumeSize: 50Gi, config: {}}
   gateway: {replicas: 2, memoryGb: 1, cpu: 1, volumeSize: 2Gi, config: {}}

@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Copies jars to target/one-platform, without the native libraries of other platforms. -->
+<!-- Copies jars to target/one-platform, without the native libraries of other platforms.
+     The checksums of these jars therefore differ from those on Maven Central. -->
 <project name="one-platform" default="copy">
   <property name="copies" location="${project.build.directory}/one-platform"/>
 

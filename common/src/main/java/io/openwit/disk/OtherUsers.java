@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 /// Keeps rows and secrets from the users that are neither the owner of a file nor in its group.
 ///
 /// A directory that these users cannot enter hides all that is below it, so no code has to walk existing files.
+/// On a file system with fixed modes, such as an SMB share, only the mount options can keep these users out.
 public final class OtherUsers {
     /// The modes of new files and directories. The umask still limits the rights of the owner and the group.
     public static final FileAttribute<?> CLOSED_FILE =

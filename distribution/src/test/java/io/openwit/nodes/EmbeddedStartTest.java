@@ -54,7 +54,7 @@ class EmbeddedStartTest {
                     .matches("batch_id .*\nn1-\\S+ +default +logs +7 +0  [A-Z].*\nn1-\\S+ +default +logs +10 .*\n");
 
             // The page's arguments of psql are used with JDBC, so that the test needs no psql.
-            String page = Files.readString(Path.of("docs/postgres.md"));
+            String page = Files.readString(Path.of("docs/reference/operation.md"));
             int from = page.indexOf("PGPASSWORD=");
             String script = "psql() { printf '%s\\n' \"jdbc:$1&password=$PGPASSWORD\" \"$3\"; }\n"
                     + page.substring(from, page.indexOf("```", from));

@@ -100,8 +100,8 @@ class PackageTest {
         Needs.tool("curl", "curl");
         Needs.tool("pg_createcluster", "postgresql");
         Needs.tool("promtool", "prometheus");
-        String commands = Block.of(Path.of("docs/production.md")).stream()
-                .filter(block -> block.language().equals("sh"))
+        String commands = Block.of(Path.of("docs/install.md")).stream()
+                .filter(block -> block.section().equals("Set up for production") && block.language().equals("sh"))
                 .map(Block::text)
                 .collect(Collectors.joining());
         Path home = unpack(Files.createDirectory(directory.resolve("package")));

@@ -57,7 +57,7 @@ class PageConfigurationsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"docs/cluster.md", "docs/install.md", "docs/security.md", "docs/reference/security.md"})
+    @ValueSource(strings = {"docs/cluster.md", "docs/install.md", "docs/security.md", "docs/reference/operation.md"})
     void eachBlockHasOnlyKnownKeysAndValidValues(Path page) throws Exception {
         ConfigOverrides overrides = new ConfigOverrides(List.of(), Optional.empty(), Optional.empty());
         assertThat(yaml(Block.of(page))).isNotEmpty().allSatisfy(block -> ConfigReader.read(

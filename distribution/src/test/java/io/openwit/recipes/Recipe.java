@@ -8,7 +8,7 @@ import java.util.List;
 /// A recipe of `docs/cluster.md`, and the machines that its text asks for.
 enum Recipe {
     THREE_MACHINES("Three machines", List.of("m1", "m2", "m3"), List.of("m2", "m3")),
-    SEPARATE_ROLES("Separate roles", List.of("m1", "m2", "m3", "m4", "m5", "m6"), List.of("m4", "m5"));
+    SEPARATE_ROLES("Set up a cluster", List.of("m1", "m2", "m3", "m4", "m5", "m6"), List.of("m4", "m5"));
 
     static final Path PAGE = Path.of("docs/cluster.md");
 
@@ -36,15 +36,14 @@ enum Recipe {
     /// All blocks, in the order in which an operator follows them.
     List<Block> blocks() throws IOException {
         List<Block> page = Block.of(PAGE);
-        List<Block> blocks = THREE_MACHINES.ownOf(page);
-        if (this == SEPARATE_ROLES) {
-            List<Block> own = ownOf(page);
+        List<Block> blocks = SEPARATE_ROLES.ownOf(page);
+        if (this == THREE_MACHINES) {
             List<Block> replaced = step(blocks, "Give each machine its role");
-            List<Block> replacing = step(own, "Give six machines their roles");
-            blocks.addAll(blocks.indexOf(replaced.getFirst()), replacing);
+            blocks.addAll(blocks.indexOf(replaced.getFirst()), ownOf(page));
             blocks.removeAll(replaced);
-            own.removeAll(replacing);
-            blocks.addAll(own);
+        } else {
+            // Only this recipe has the control node on which the example runs.
+            blocks.addAll(step(page, "Drain a node"));
         }
         return blocks;
     }

@@ -34,6 +34,8 @@ import java.util.regex.Pattern;
 /// Nodes that share a Postgres keep the desired state there. Other nodes follow the plan of the control plane. A
 /// command at this node itself works without both. The desired state is also in a file, so that a restarted node goes
 /// on draining, and never takes work in between. Only a later [DrainCommandRecord] ends a drain. Thread-safe.
+///
+/// A cluster forgets a drain if Postgres and the node's disk are both lost while no control node runs.
 public final class DrainState {
     private static final Logger LOG = Logger.getLogger(DrainState.class.getName());
     private static final Duration INTERVAL = Duration.ofSeconds(1);

@@ -19,6 +19,9 @@ import java.util.logging.Logger;
 /// makes every insert wait behind it, so none here does. The functions `openwit_make_day` and `openwit_drop_day` do,
 /// and only earlier releases call them.
 ///
+/// A dump keeps old partitions until it ends, so the table can exceed `maxBytes` meanwhile. On Postgres 11, a dump also
+/// delays new partitions.
+///
 /// @param kept how many days are kept, today included
 /// @param maxBytes the limit for all days together, indexes included
 /// @param keepsRecentDays whether today and yesterday stay even beyond `maxBytes`

@@ -9,6 +9,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// The variables of the environment that set keys: `OPENWIT_ADMIN__PORT` sets `admin.port`.
+///
+/// A value is written as for `--set`, and its final line break is dropped. A name with a hyphen can be set only in the
+/// file.
 public final class EnvironmentSettings {
     /// Names the configuration file. It sets no key, because it lacks the two underscores.
     public static final String FILE_VARIABLE = "OPENWIT_CONFIG";

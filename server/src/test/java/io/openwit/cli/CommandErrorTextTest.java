@@ -24,7 +24,7 @@ final class CommandErrorTextTest {
             admin.tls: {enabled: true, key_path: none.key}  | security.md#tls
             admin.bind: 0.0.0.0                             | security.md#tokens
             outputs: [{name: vendor, otlp: {timeout: x}}]   | outputs.md
-            metastore.postgres.connection_string: x         | postgres.md
+            metastore.postgres.connection_string: x         | cluster.md#postgres
             lake.warehose: x                                | storage.md#the-lake
             deployment.role: handoff                        | reference/configuration.md
             [lake]                                          | reference/configuration.md

@@ -219,6 +219,7 @@ public final class PostgresConnector {
     /// itself. The driver would send them at the login, where PgBouncer refuses or drops them.
     private static final class ServerSettings {
         /// Other names stay in `options`. Some can be set only at the login, and proxies route by names of their own.
+        /// Behind PgBouncer, the operator sets such a name with `ALTER ROLE … SET`.
         private static final Set<String> FOR_TRANSACTIONS = Set.of(
                 "search_path", "role", "statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout",
                 "synchronous_commit", "work_mem", "jit", "timezone", "default_tablespace");

@@ -10,6 +10,8 @@ import java.util.function.BiConsumer;
 /// Sends this node's *report*, a short text with its figures, to the other members, and keeps their last ones. Best
 /// effort and thread-safe.
 ///
+/// Each second, a report goes to up to 16 members, in turn. So a larger cluster has older figures.
+///
 /// Design note: figures change every second. In a member's description, each change would make all members fetch it.
 public final class ReportExchange {
     /// Most members that get a report at a time. In a larger cluster they take turns, so the cost does not grow.

@@ -12,6 +12,9 @@ import java.util.function.Predicate;
 
 /// Raises `token-ending` and `token-expired` for the tokens of one file that clients use. An entry without clients
 /// raises nothing. Thread-safe.
+///
+/// An expired read-only token raises `token-ending` instead of `token-expired`, because no rows are lost. The answer to
+/// a client does not tell an expired token from an unknown one.
 final class TokenExpiryAlarms {
     private static final Duration NOTICE = Duration.ofDays(14);
 

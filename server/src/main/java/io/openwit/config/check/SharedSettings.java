@@ -32,7 +32,8 @@ import java.util.stream.Stream;
 /// the same text, whatever the layout of their files.
 ///
 /// A text has no path, no password and no value of a header. It has no default either, so that a release with a new key
-/// gives the same text.
+/// gives the same text. Only a documented default is left out: `protocol: http` makes a difference even in an output
+/// that would use HTTP anyway.
 public final class SharedSettings {
     private static final Map<String, String> TOPIC_DEFAULTS =
             Map.of("format", "otlp_proto", "from_header", "false", "require_token", "false", "on_error", "dead_letter");
