@@ -1,4 +1,5 @@
-# One configuration for a gateway, an ingest node and storage. docs/production.md creates the files that it names.
+# One configuration for a gateway, an ingest node and storage.
+# docs/install.md#set-up-for-production creates the files that it names.
 #
 # Each node needs these environment variables:
 #   ROLE             gateway, ingest or storage

@@ -36,7 +36,7 @@ TABLES = """
     create table source (files text);
 """
 
-# The id and the row count in a line of a note. Source: docs/reference/archive.md, "Files".
+# The id and the row count in a line of a note. Source: docs/reference/recovery.md#the-archives-files, "Files".
 NOTE_LINE = re.compile(rb"([\w.-]+-[0-9a-f]{8}-\d+-\d+) \d+ (\d+) ")
 
 

@@ -2,7 +2,7 @@
 
     lake_engine.py RECIPE
 
-RECIPE has the lines of docs/engines.md that define `spark`, `catalog` or `load`. Each line of the standard input
+RECIPE has the lines of docs/sql.md#other-engines that define `spark`, `catalog` or `load`. Each line of the standard input
 is a request. Its answer is some lines and then an empty one.
 
     rows TABLE              the rows as JSON, as parquet_rows.py prints them; event_time is in microseconds

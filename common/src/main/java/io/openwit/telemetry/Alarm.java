@@ -108,7 +108,7 @@ public enum Alarm {
             "Storage or the output that the alarm names has rejected batches, or an operator has set them aside. They"
                     + " are kept as dead letters, and queries do not see their rows.",
             "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`. In a"
-                    + " cluster, add `--cluster` to both. See docs/dead-letters.md."),
+                    + " cluster, add `--cluster` to both. See docs/rules.md#dead-letters."),
     DEAD_LETTERS_DAMAGED("dead-letters-damaged", WARNING,
             "The file of a dead letter is damaged, so its rows cannot be sent again.",
             "Send a batch again with `./openwit archive restore`, once for each storage node. Replace any other file by"
@@ -117,16 +117,16 @@ public enum Alarm {
             "The dead letters for rejected rows, or those for Kafka records, take more than half of their share of"
                     + " `deadletter.max_bytes`. When it is full, rejected rows are only counted, and partitions wait.",
             "Correct the cause that `./openwit deadletter ls` names, and run `./openwit deadletter redrive`. Or move"
-                    + " the files elsewhere. See docs/dead-letters.md."),
+                    + " the files elsewhere. See docs/rules.md#dead-letters."),
     DEAD_LETTERS_FULL("dead-letters-full", WARNING,
             "The dead letters for rejected rows have reached their share of `deadletter.max_bytes`, or cannot be"
                     + " written. Further rejected rows are counted but not kept.",
             "Run `./openwit deadletter redrive`, move the files elsewhere, or raise the key. See"
-                    + " docs/dead-letters.md."),
+                    + " docs/rules.md#dead-letters."),
     DEAD_RECORDS("dead-records", WARNING,
             "Kafka records, or rows in them, were rejected and are kept as dead letters.",
             "Repair the cause that `./openwit deadletter ls` shows, then run `./openwit deadletter redrive`. In a"
-                    + " cluster, add `--cluster` to both. See docs/dead-letters.md."),
+                    + " cluster, add `--cluster` to both. See docs/rules.md#dead-letters."),
     DEDUP_KEY_DAMAGED("dedup-key-damaged", WARNING,
             "The file with the key of the fingerprints was damaged and has been replaced. Duplicates of rows from"
                     + " before this start are stored again.",
@@ -145,7 +145,7 @@ public enum Alarm {
             "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
                     + " has a damaged file.",
             "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself. See"
-                    + " docs/personal-data.md#erase-a-tenant."),
+                    + " docs/recovery.md#erase-a-tenant."),
     FINGERPRINT_KEY_CHANGED("fingerprint-key-changed", WARNING,
             "An ingest node has a new key for fingerprints, so it does not recognise the duplicates that this gateway"
                     + " sends.",
@@ -202,7 +202,7 @@ public enum Alarm {
                     + " offsets for an hour.",
             "Run `./openwit deadletter redrive`, move the files elsewhere, or raise `deadletter.max_bytes`. Records"
                     + " that were refused for their token cannot be redriven, so give their producer a valid token."
-                    + " See docs/dead-letters.md."),
+                    + " See docs/rules.md#dead-letters."),
     KAFKA_PARTITION_STALLED("kafka-partition-stalled", CRITICAL,
             "A partition has not advanced for a minute, and may have unread records.",
             "The alarm names the partition and the cause.",
@@ -263,7 +263,7 @@ public enum Alarm {
     LAKE_IMPORT_NEEDED("lake-import-needed", WARNING,
             "This node stores new rows in the lake, but its disk still has Parquet files. Queries that may need their"
                     + " rows fail.",
-            "Run `./openwit lake import` against this node. See docs/lake.md#import-existing-storage."),
+            "Run `./openwit lake import` against this node. See docs/storage.md#import-existing-storage."),
     LAKE_PUBLISH_FAILED("lake-publish-failed", WARNING,
             "Storage cannot move rows from its staging files to the lake, and tries again. It accepts nothing more once"
                     + " a million rows wait, and the WAL keeps the rest.",
@@ -523,7 +523,7 @@ public enum Alarm {
             "The store at `processing.wal.copy.url` has not taken an object for 2 seconds.",
             "The node acknowledges nothing, and clients are throttled.",
             "Bring back the bucket, or correct the node's access rights. The node goes on by itself. To accept rows"
-                    + " without the WAL copy meanwhile, restart without that key. See docs/backup.md#the-wal-copy."),
+                    + " without the WAL copy meanwhile, restart without that key. See docs/recovery.md#the-wal-copy."),
     WAL_COPY_NOT_SWEPT("wal-copy-not-swept", WARNING,
             "Objects at `processing.wal.copy.url` cannot be listed or deleted. They pile up, and the batches of a"
                     + " lost WAL may wait among them.",

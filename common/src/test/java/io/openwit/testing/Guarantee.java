@@ -3,7 +3,7 @@ package io.openwit.testing;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Target;
 
-/// Marks a main test of a guarantee in `docs/durability.md`. `TidyTest` fails if a bold sentence, a list item or a
+/// Marks a main test of a guarantee in `docs/guarantees.md`. `TidyTest` fails if a bold sentence, a list item or a
 /// table row in the section "Guarantees" has no such test.
 @Target(ElementType.METHOD)
 public @interface Guarantee {

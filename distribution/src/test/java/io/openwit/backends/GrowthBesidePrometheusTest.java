@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.xerial.snappy.Snappy;
 
 /// The benchmark of the view `increases`: a real Prometheus and a storage node get the same samples and answer the same
-/// questions. It prints their times for docs/reference/benchmarks.md, and asserts only that their answers agree.
+/// questions. It prints their times for docs/performance.md, and asserts only that their answers agree.
 ///
 /// Each of 100 services reports 100 counters every minute for a day, and 10 histograms for the last seven hours.
 @Tag(Effort.NIGHTLY)

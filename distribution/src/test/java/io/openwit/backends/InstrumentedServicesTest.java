@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A Flask service and a Java service run under their auto-instrumentation, with only the variables of `docs/sdks.md`.
+/// A Flask service and a Java service run under their auto-instrumentation, with only the variables of `docs/send.md`.
 /// They send to the node of `docs/cost.md`, which passes everything on to the node of `docs/collector.md`. A third
 /// node stands for the backends of both pages, each under a tenant of its own.
 @Tag(Effort.WIDE)

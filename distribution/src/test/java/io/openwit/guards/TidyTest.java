@@ -48,7 +48,7 @@ class TidyTest {
 
     private static final Pattern TEST_CLASS = Pattern.compile("\\b[A-Z]\\w*Test\\b");
 
-    /// The number of a case in a table of `docs/reference/bad-input.md`.
+    /// The number of a case in a table of `docs/reference/sources.md#bad-input`.
     private static final Pattern BAD_INPUT = Pattern.compile("(?m)^\\| (A?\\d+) \\|");
 
     /// The cases that hold for all sources. Those of Arrow rows follow them.
@@ -59,7 +59,7 @@ class TidyTest {
 
     private static final Pattern STRING_LITERAL = Pattern.compile("\"([^\"]+)\"");
 
-    /// A path such as `docs/storage.md#damage` in code.
+    /// A path such as `docs/storage.md#retention` in code.
     private static final Pattern DOCS_PATH = Pattern.compile("docs/(?<![\\w/]docs/)[\\w/.-]+\\.(md|yaml)(#[\\w-]+)?");
 
     /// A longer line is a table cell that should be a section.

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs `examples/python/index_logs.py` as docs/indexing.md says. Each archive begins with a past day, in which a node
-/// of an earlier release has archived the logs `row 0` to `row 299` in two batches.
+/// Runs `examples/python/index_logs.py` as docs/sql.md#a-full-text-index says. Each archive begins with a past day, in
+/// which a node of an earlier release has archived the logs `row 0` to `row 299` in two batches.
 @Tag(Effort.WIDE)
 class LogIndexExampleTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);

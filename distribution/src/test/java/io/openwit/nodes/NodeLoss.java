@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.openwit.testing.Effort;
 import java.time.Duration;
 
-/// How an ingest node is lost, and how soon the gateways leave it out according to docs/reference/cluster.md.
+/// How an ingest node is lost, and how soon the gateways leave it out according to
+/// docs/reference/operation.md#the-cluster.
 enum NodeLoss {
     /// The node refuses connections.
     KILLED(Duration.ofSeconds(1)),

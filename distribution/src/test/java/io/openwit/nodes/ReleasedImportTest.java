@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Follows the import of docs/lake.md with the data directories of earlier releases.
+/// Follows the import of docs/storage.md#the-lake with the data directories of earlier releases.
 @Tag(Effort.WIDE)
 class ReleasedImportTest {
 

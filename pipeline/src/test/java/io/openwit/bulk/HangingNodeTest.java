@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// A node of a cluster that does not answer a batch: because it is dead, because it hangs, or because its disk is slow.
-/// The times are those of docs/reference/cluster.md, "What happens when".
+/// The times are those of docs/reference/operation.md#the-cluster, "What happens when".
 class HangingNodeTest {
     private static final NodeId NODE = new NodeId("n1");
     private static final Duration LIMIT = Duration.ofMinutes(2);

@@ -79,7 +79,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Sends the same bad input to every source, and expects the same result behind each. Each case has the number of its
-/// line in `docs/reference/bad-input.md`.
+/// line in `docs/reference/sources.md#bad-input`.
 @TestInstance(Lifecycle.PER_CLASS)
 public class EachSourceTest {
     private static final String REFUSED = "refused";
@@ -109,7 +109,7 @@ public class EachSourceTest {
     private int letterDirectories;
     private ManagedChannel channel;
 
-    /// @param line number in `docs/reference/bad-input.md`
+    /// @param line number in `docs/reference/sources.md#bad-input`
     /// @param isJson whether the body is OTLP/JSON, which gRPC does not take
     /// @param expected [#REFUSED], [#REJECTED], [#STORED], [#NOTHING] if the request has no row, or the reason for
     ///     which the row is corrected
@@ -132,8 +132,8 @@ public class EachSourceTest {
         return line >= FIRST_ROW;
     }
 
-    /// The lines of `docs/reference/bad-input.md` that have a case here, and whether it is in JSON, which gRPC does not
-    /// take.
+    /// The lines of `docs/reference/sources.md#bad-input` that have a case here, and whether it is in JSON, which gRPC
+    /// does not take.
     public static Map<Integer, Boolean> lines() throws IOException {
         Map<Integer, Boolean> lines = new TreeMap<>();
         cases().forEach(each -> lines.merge(each.line, each.isJson, Boolean::logicalAnd));

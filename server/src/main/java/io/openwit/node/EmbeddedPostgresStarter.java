@@ -115,10 +115,10 @@ final class EmbeddedPostgresStarter {
             return;
         }
         String why = "the embedded Postgres does not start: " + FailureText.of(cause);
-        failure = CommandException.failed(why, cause).see("docs/postgres.md");
+        failure = CommandException.failed(why, cause).see("docs/cluster.md#postgres");
         wiring.telemetry().alarms().raise(Alarm.EMBEDDED_POSTGRES,
                 why + "; batches are still accepted, and are added to Postgres after a start at which it runs;"
-                        + " see docs/postgres.md");
+                        + " see docs/cluster.md#postgres");
         database.complete(MetadataDatabase.absent(why));
     }
 

@@ -52,7 +52,7 @@ final class ObjectStoreComponent {
             }
             store.probe(url, wiring.get(NodeSettings.NODE_ID_KEY).toString());
         } catch (ObjectStoreRejectedException | InvalidConfigFileException e) {
-            String page = key.equals(LakeSettings.LAKE_WAREHOUSE) ? "docs/lake.md" : "docs/backup.md";
+            String page = key.equals(LakeSettings.LAKE_WAREHOUSE) ? "docs/storage.md#the-lake" : "docs/recovery.md";
             throw CommandException.usage(key.name() + ": " + e.getMessage(), e).see(page);
         } catch (IOException e) {
             LOG.warning("the node starts although " + key.name() + " is out of reach: " + e.getMessage());

@@ -65,7 +65,7 @@ final class PostgresComponent {
     }
 
     static CommandException misconfigured(MetastoreConfigException e) {
-        return CommandException.usage(e.messageWithKey(), e).see("docs/postgres.md");
+        return CommandException.usage(e.messageWithKey(), e).see("docs/cluster.md#postgres");
     }
 
     /// The limit for the table of batches. The default is a twentieth of the node's volume, even if Postgres runs

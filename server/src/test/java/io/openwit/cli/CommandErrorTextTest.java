@@ -45,8 +45,8 @@ final class CommandErrorTextTest {
     @CsvSource(delimiter = '|', textBlock = """
             query  | No such column.       | No such column; see docs/sql.md
             query  | no column "see docs/" | no column "see docs/"; see docs/sql.md
-            backup | failed                | failed; see docs/backup.md
-            erase  | failed                | failed; see docs/personal-data.md#erase-a-tenant
+            backup | failed                | failed; see docs/recovery.md
+            erase  | failed                | failed; see docs/recovery.md#erase-a-tenant
             bench  | failed                | failed
             """)
     void aFailedCommandNamesItsPage(String command, String message, String shown) {

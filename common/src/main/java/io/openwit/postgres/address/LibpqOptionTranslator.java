@@ -143,7 +143,7 @@ final class LibpqOptionTranslator {
         } else if (isKnown(name)) {
             return Map.of(name, value);
         } else if (concernsSecurity(name)) {
-            throw ofOption(name, "is unknown (docs/reference/deployment.md#postgres-options lists the options)");
+            throw ofOption(name, "is unknown (docs/reference/operation.md#postgres-options lists the options)");
         }
         return Map.of();
     }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads OTLP export requests from protobuf bytes directly into columns, without an object for each message or row.
 ///
 /// A request is rejected as a whole only if its bytes are not valid OTLP. Otherwise each row is checked separately
-/// (docs/reference/bad-input.md): it is stored as received, corrected and counted, or rejected with a reason. The same
-/// pass computes the fingerprint of each row over its tenant, signal, resource, scope and content as received.
+/// (docs/reference/sources.md#bad-input): it is stored as received, corrected and counted, or rejected with a reason.
+/// The same pass computes the fingerprint of each row over its tenant, signal, resource, scope and content as received.
 /// Reused; not thread-safe.
 ///
 /// The requests of the three signals have the same structure with different names:

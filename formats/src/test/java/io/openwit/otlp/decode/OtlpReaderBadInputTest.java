@@ -58,7 +58,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests the treatment of bad content; see docs/reference/bad-input.md.
+/// Tests the treatment of bad content; see docs/reference/sources.md#bad-input.
 class OtlpReaderBadInputTest {
     private static final RowContentLimits SMALL =
             new RowContentLimits(3, 10, true, Long.MAX_VALUE, Long.MAX_VALUE, 1 << 20, 64);

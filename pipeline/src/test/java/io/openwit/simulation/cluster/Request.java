@@ -14,7 +14,7 @@ import java.util.Optional;
 @SuppressWarnings("ArrayRecordComponent")
 record Request(
         int number, TenantId tenant, Signal signal, Times times, Optional<String> key, List<Row> rows, byte[] body) {
-    /// The times of the rows, as docs/reference/duplicates.md distinguishes them.
+    /// The times of the rows, as docs/guarantees.md#duplicates distinguishes them.
     enum Times {
         /// At least two different times have digits below the microsecond.
         EXACT,

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /// Draws OTLP requests. Some of them have new events whose content equals that of earlier ones: a whole request, one
-/// resource of a request, or a row within a request. docs/reference/duplicates.md promises to store all of them.
+/// resource of a request, or a row within a request. docs/guarantees.md#duplicates promises to store all of them.
 final class Requests {
     static final List<TenantId> TENANTS = List.of(new TenantId("acme"), new TenantId("globex"));
 

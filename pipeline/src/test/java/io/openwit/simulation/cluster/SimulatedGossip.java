@@ -13,7 +13,8 @@ import java.util.TreeMap;
 
 /// What the members have said about themselves, and when. Each member sees the others as they were some time ago.
 final class SimulatedGossip {
-    /// A member that has been silent for this long is lost. Source: docs/reference/cluster.md, "What happens when".
+    /// A member that has been silent for this long is lost. Source: docs/reference/operation.md#the-cluster, "What
+    /// happens when".
     private static final Duration LOST_AFTER = Duration.ofSeconds(4);
 
     private final Timeline timeline;

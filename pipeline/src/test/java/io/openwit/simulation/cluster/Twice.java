@@ -1,6 +1,6 @@
 package io.openwit.simulation.cluster;
 
-/// The cases in which a row is stored twice. Source: docs/reference/duplicates.md, "When a row is stored twice".
+/// The cases in which a row is stored twice. Source: docs/guarantees.md#duplicates, "When a row is stored twice".
 enum Twice {
     NO_IDENTITY("no identity"),
     LATE("late retry"),

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param otherNodes the warning for every answer that reads rows, if other storage nodes have rows too
 public record SqlQueryPage(SqlQueryRunner store, Supplier<Optional<String>> otherNodes) implements AdminRoute {
-    private static final String ASK_EACH_NODE = "; ask each node, or let the nodes share a lake (docs/lake.md)";
+    private static final String ASK_EACH_NODE =
+            "; ask each node, or let the nodes share a lake (docs/storage.md#the-lake)";
 
     @Override
     public Streamed answer(AdminRequest request) {

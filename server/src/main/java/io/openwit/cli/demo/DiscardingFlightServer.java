@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /// A Flight endpoint that stores nothing and answers each batch with its id. Benchmarks use it to measure only the
 /// sender. It also takes OTLP/gRPC, and counts the rows of both.
 ///
-/// Source: Apache Arrow, `Flight.proto`; docs/flight.md.
+/// Source: Apache Arrow, `Flight.proto`; docs/outputs.md#your-own-flight-server.
 public final class DiscardingFlightServer implements AutoCloseable {
     /// The name of the output of [#asOutput].
     public static final String OUTPUT = "sink";

@@ -59,7 +59,7 @@ public final class PostgresConfigCheck {
             List<String> ignored = connects(config) ? address(config).ignored() : List.of();
             return ignored.stream()
                     .map(name -> config.about(POSTGRES) + ": the option " + name
-                            + " has no effect; see docs/reference/deployment.md#postgres-options")
+                            + " has no effect; see docs/reference/operation.md#postgres-options")
                     .toList();
         } catch (PostgresAddressException e) {
             return List.of(); // reported by [#error]

@@ -66,7 +66,7 @@ class ClusterGrowthTest {
         assertThat(cluster.load(2).lookupsPerBatch()).isBetween(0.1, 0.6);
     }
 
-    /// Prints the figures of docs/reference/benchmarks.md for `-Dgrowth.nodes=3,10,30`.
+    /// Prints the figures of docs/performance.md for `-Dgrowth.nodes=3,10,30`.
     @Test
     @Tag(Effort.NIGHTLY)
     void table() {

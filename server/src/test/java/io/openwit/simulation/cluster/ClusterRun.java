@@ -162,7 +162,7 @@ final class ClusterRun {
         send(Duration.ofSeconds(3), false);
     }
 
-    /// One fault of "What happens when" in docs/reference/cluster.md hits a cluster with separate roles.
+    /// One fault of "What happens when" in docs/reference/operation.md#the-cluster hits a cluster with separate roles.
     private void checkWaits() {
         List<Machine> machines = List.copyOf(around.machines().values());
         List<Machine> nodes = machines.subList(0, 3);

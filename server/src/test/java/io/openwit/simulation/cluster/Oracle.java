@@ -82,7 +82,7 @@ final class Oracle {
     }
 
     /// If a client has hung up before its *Accepted* and has not retried, an equal event may count as its retry.
-    /// Source: docs/reference/duplicates.md, "Events that count as duplicates".
+    /// Source: docs/guarantees.md#duplicates, "Events that count as duplicates".
     private long leastCopies(List<Request> requests) {
         long answered = count(requests, attempt -> attempt.isAccepted && attempt.abandonedNanos == History.NEVER);
         return Math.max(answered, Math.min(1, count(requests, attempt -> attempt.isAccepted)));

@@ -58,7 +58,7 @@ public record Lake(
             Optional<String> refusal = tables.findRefusal();
             if (refusal.isPresent()) {
                 throw CommandException.usage("the catalog at " + address + " rejects this node: " + refusal.get()
-                        + "; correct lake.catalog.properties").see("docs/lake.md");
+                        + "; correct lake.catalog.properties").see("docs/storage.md#the-lake");
             }
         } catch (IOException e) {
             LOG.warning("the node starts although the catalog at " + address + " is out of reach: " + e.getMessage());

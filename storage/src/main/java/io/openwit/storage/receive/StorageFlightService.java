@@ -36,7 +36,7 @@ import java.util.function.Predicate;
 /// other calls return UNIMPLEMENTED, except `DoGet` on a node with a lake.
 ///
 /// Implemented as a raw gRPC call, because the stock Flight server decodes each batch and does not give access to the
-/// sealed bytes. Source: Apache Arrow, `Flight.proto`; docs/flight.md.
+/// sealed bytes. Source: Apache Arrow, `Flight.proto`; docs/outputs.md#your-own-flight-server.
 final class StorageFlightService implements ServerCallHandler<StoragePutMessage, byte[]> {
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);

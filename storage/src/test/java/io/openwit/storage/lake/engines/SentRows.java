@@ -100,7 +100,7 @@ final class SentRows {
         return columns.map(row::get).filter(Objects::nonNull).map(Long.class::cast).findFirst();
     }
 
-    /// As `docs/reference/lake.md` describes it.
+    /// As `docs/reference/storage.md` describes it.
     private static Map<String, Object> inTable(List<Field> fields, Map<?, ?> row) {
         Map<String, Object> values = new LinkedHashMap<>();
         for (Field field : fields) {
