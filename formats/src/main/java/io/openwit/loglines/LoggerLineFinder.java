@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Syslog and the clouds add a level of their own to each line. If a schema, `parse` or `type_conflicts: reject`
 /// applies to such a line, the row takes only the inner level, and its message stays whole.
+///
+/// A JSON line without a level, such as one of an access log, stays whole in the message of a shipper or of Docker. The
+/// row gets that line's time, unless the time is more than a minute after the transport's or the node would reject it.
 final class LoggerLineFinder {
     /// So many members of a line are tried.
     private static final int MAX_MEMBERS = 32;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Attributes whose keys get the same mask are numbered, as `<email>` and `<email>#2`, but a key stays if the schema,
 /// `rename`, `hash` or `set` spells it out. Entity references, times, counters and the values of metric points are not
-/// searched.
+/// searched. A map with a redacted key is stored as `$kv` pairs.
 public final class Redactor {
     /// Most bytes by which replacements may lengthen the texts of a request.
     public static final int MAX_GROWTH_BYTES = 32 << 20;

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The service that a record names, or that `parse` finds in it, ranks above the topic's service. Rules see the
 /// resulting service, and `set` replaces it only with `overwrite`.
+///
+/// A change of the service causes no duplicates, with one exception. If a topic gets its first service or loses it, the
+/// node does not recognise a JSON line whose `process.name` was or becomes its service.
 public final class TopicMapping {
     private static final String SIGNAL = "{signal}";
     private static final String TENANT = "{tenant}";
