@@ -315,7 +315,7 @@ archive:
 #       metrics: ""
 #     # OTLP over HTTP or over gRPC; by default http, or grpc if the endpoint begins with grpc:// or grpc+tls://
 #     protocol: ""
-#     # how requests are compressed
+#     # how requests are compressed; zstd sends about a fifth fewer bytes than gzip
 #     compression: gzip
 #     # headers of each request, such as {X-Scope-OrgID: "{tenant}"}; {tenant} stands for the tenant of the rows; the
 #     # values are never shown
