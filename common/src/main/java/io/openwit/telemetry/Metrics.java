@@ -371,7 +371,7 @@ public final class Metrics {
     public final Gauge followerLagRows = gauge(
             "openwit_follower_lag_rows", "rows",
             "Rows in the WAL that a reader has not processed, without duplicates, but with the rows that it does not"
-                    + " select; can be inexact after a restart and beyond 4,096 batches",
+                    + " select and those of other storage endpoints; can be inexact after a restart and beyond 4,096 batches",
             FOLLOWER);
     public final Gauge followerOldestSeconds = gauge(
             "openwit_follower_oldest_seconds", "seconds",

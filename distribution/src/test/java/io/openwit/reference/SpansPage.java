@@ -37,7 +37,7 @@ final class SpansPage implements Page {
                         A batch is traced if it has rows of a traced request, and up to 32 links in a span connect the two traces.
                         If the gateway does not trace, other nodes sample batches of logs and metrics by their own ratio, and those traces have no root.
                         The node traces neither redrives nor requests with its own spans, and drops spans rather than delay requests.
-                        Their resource has `service.name` `openwit`, and the node's id as `service.instance.id`.
+                        The resource of the node's spans has `openwit` as `service.name`, and the node's id as `service.instance.id`.
 
                         | trace | root | children of the root |
                         |---|---|---|

@@ -207,8 +207,8 @@ public final class OutputEntryKeys {
         for (Signal signal : Signal.values()) {
             keys.put(signal, ENTRY.key(
                     "select.where." + signal.label(), optional(OutputKeyTypes.condition(signal)), Optional.empty(),
-                    "leaves out the " + signal.label() + " that do not meet this condition in SQL; it sees the rows as"
-                            + " they are stored"));
+                    "leaves out the rows of " + signal.label() + " that do not meet this condition in SQL; it sees"
+                            + " the rows as they are stored"));
         }
         return Collections.unmodifiableMap(keys);
     }
