@@ -6,6 +6,7 @@ import io.openwit.encoding.ByteSink;
 import io.openwit.encoding.MalformedRequestException;
 import io.openwit.encoding.OtlpTags;
 import io.openwit.model.Signal;
+import io.openwit.otlp.answer.BinaryBodyDetector;
 import io.openwit.otlp.answer.EmptyRequestExplainer;
 import io.openwit.otlp.decode.RejectedRowCopier;
 import io.openwit.otlp.json.OtlpJsonTranscoder;
@@ -21,6 +22,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
+import org.xerial.snappy.Snappy;
 
 /// The value of a rejected Kafka record without the secrets of the operator's rules.
 ///
@@ -42,6 +44,12 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
 
     private static final int PIECE_BYTES = 8 << 10;
 
+    private static final RedactedKafkaRecord LEFT_OUT =
+            new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, new byte[0]);
+
+    /// @param isWhole false if the value has more content, which is damaged or needs a larger window
+    private record Unpacked(byte[] content, boolean isWhole) {}
+
     static boolean isNeeded(RowRules rules) {
         return rules.normalisation().hasSecrets() || rules.normalisation().redaction().isOn();
     }
@@ -58,9 +66,10 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
             return Optional.empty();
         }
         byte[] content = value;
+        boolean isWhole = true;
         for (int layers = 0; layers <= MAX_LAYERS && content.length <= MAX_CONTENT_BYTES; layers++) {
-            byte[] inner = uncompressed(content);
-            if (inner.length == 0) {
+            Unpacked inner = unpack(content);
+            if (inner.content.length == 0) {
                 // The rules cannot find secrets in Avro or MessagePack. With this encoding, printable Avro counts as
                 // binary too.
                 var found = SchemaRegistryRecord.of(ByteBuffer.wrap(content), RequestEncoding.PROTOBUF, hasIdHeader);
@@ -70,16 +79,19 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
                 }
                 byte[] payload =
                         found.start() == 0 ? content : Arrays.copyOfRange(content, found.start(), content.length);
-                return ofContent(payload, rules, copies, keepsHashes);
+                Optional<RedactedKafkaRecord> copy = ofContent(payload, rules, copies, keepsHashes);
+                // The value as it was sent may have secrets in the part that was not unpacked.
+                return copy.isEmpty() && !isWhole ? Optional.of(LEFT_OUT) : copy;
             }
-            content = inner;
+            content = inner.content;
+            isWhole &= inner.isWhole;
         }
-        return Optional.of(new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, new byte[0]));
+        return Optional.of(LEFT_OUT);
     }
 
     /// The content of a value in gzip or zstd, up to its first damage and to a little more than [#MAX_CONTENT_BYTES].
     /// Empty for any other value.
-    private static byte[] uncompressed(byte[] value) {
+    private static Unpacked unpack(byte[] value) {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         InputStream packed = new ByteArrayInputStream(value);
         boolean isGzip = value.length > 0 && value[0] == (byte) GZIPInputStream.GZIP_MAGIC;
@@ -92,9 +104,9 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
                 content.write(piece, 0, read);
                 read = in.read(piece);
             }
-            return content.toByteArray();
+            return new Unpacked(content.toByteArray(), true);
         } catch (IOException _) {
-            return content.toByteArray();
+            return new Unpacked(content.toByteArray(), false);
         }
     }
 
@@ -103,15 +115,18 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
         // A schema does not count, because tenant and signal may be unknown or wrong.
         RowRules secrets = new RowRules(Optional.empty(), false, rules.normalisation());
         copies.rules(secrets, keepsHashes);
-        Optional<byte[]> request = ofProtobuf(Arrays.copyOf(value, value.length + Bytes.SLACK), value.length, copies)
-                .or(() -> ofJson(value, copies));
+        byte[] padded = Arrays.copyOf(value, value.length + Bytes.SLACK);
+        Optional<byte[]> request = ofProtobuf(padded, value.length, copies).or(() -> ofJson(value, copies));
         if (request.isPresent()) {
             return request.map(copy -> new RedactedKafkaRecord(RequestEncoding.PROTOBUF_REDACTED, copy));
+        }
+        if (mayBeCompressed(padded, value.length)) {
+            return Optional.of(LEFT_OUT);
         }
         // In damaged protobuf, tags and lengths look like letters and digits of the texts beside them.
         if (rules.normalisation().redaction().isOn()
                 && IntStream.range(0, value.length).anyMatch(i -> value[i] == OtlpTags.KeyValueTag.VALUE)) {
-            return Optional.of(new RedactedKafkaRecord(RequestEncoding.NDJSON_REDACTED, new byte[0]));
+            return Optional.of(LEFT_OUT);
         }
         copies.rules(secrets.forLines(), keepsHashes);
         byte[] lines =
@@ -140,5 +155,20 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
             }
         }
         return Optional.empty();
+    }
+
+    /// Whether a value is neither a text nor damaged protobuf. Raw deflate, brotli and blocks of snappy have no magic
+    /// bytes, and a short block of snappy can look like a text.
+    private static boolean mayBeCompressed(byte[] padded, int length) {
+        if (length == 0 || padded[0] == OtlpTags.RequestTag.RESOURCE_ENTRIES) {
+            return false;
+        }
+        try {
+            return !BinaryBodyDetector.findMagic(padded, 0, length).isEmpty()
+                    || !BinaryBodyDetector.findNoise(padded, 0, length, true).isEmpty()
+                    || Snappy.isValidCompressedBuffer(padded, 0, length);
+        } catch (IOException _) {
+            return true;
+        }
     }
 }

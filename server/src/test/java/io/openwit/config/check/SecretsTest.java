@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdOutputStream;
 import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
@@ -22,6 +23,7 @@ import io.openwit.model.TenantId;
 import io.openwit.otlp.json.OtlpJsonTranscoder;
 import io.openwit.source.SourceFixture;
 import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -32,7 +34,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.Deflater;
+import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPOutputStream;
+import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -331,6 +336,31 @@ class SecretsTest {
                 .isEmpty();
         assertThat(server.gateway.rules().redact(gzip(gzip(gzip(gzip(protobuf)))), false).orElseThrow().value())
                 .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lz4", "snappy", "zlib", "deflate", "large window", "large window in a later frame"})
+    void aRefusedRecordThatCannotBeUnpackedKeepsNoValue(String compression) throws Exception {
+        rules("drop=pin");
+        byte[] line = json("{'msg':'wrong pin at the door','tries':3,'user':'ann','pin':'tulip'}").getBytes(UTF_8);
+        ByteArrayOutputStream value = new ByteArrayOutputStream();
+        if (compression.endsWith("later frame")) {
+            value.write(Zstd.compress("no secret\n".getBytes(UTF_8)));
+        }
+        try (OutputStream out = switch (compression) {
+            case "lz4" -> new LZ4FrameOutputStream(value);
+            case "snappy" -> value;
+            case "zlib" -> new DeflaterOutputStream(value);
+            case "deflate" -> new DeflaterOutputStream(value, new Deflater(Deflater.BEST_SPEED, true));
+            default -> new ZstdOutputStream(value).setLong(27);
+        }) {
+            // The block of snappy has a literal of 13 bytes, a copy of `"pin"`, and a literal of 9 bytes.
+            out.write(compression.equals("snappy") ? json("\33\60{'key':'pin',\5\6\40:'tulip'}").getBytes(UTF_8) : line);
+            out.flush();
+        }
+
+        assertThat(server.gateway.rules().redact(value.toByteArray(), false))
+                .hasValueSatisfying(kept -> assertThat(kept.value()).isEmpty());
     }
 
     @Test
