@@ -1,5 +1,6 @@
 package io.openwit.objects;
 
+import io.openwit.disk.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,7 +20,13 @@ import java.util.Set;
 /// later. A failure that only an operator can end is an [ObjectStoreRejectedException].
 public interface ObjectStore extends Closeable {
     /// An object in a listing.
-    record Listed(ObjectUrl url, long bytes, Instant modified) {}
+    record Listed(ObjectUrl url, long bytes, Instant modified) {
+        /// Whether this is the file of a put into a directory that is in flight, or whose process was killed. Deleting
+        /// the draft of a put in flight fails that put.
+        public boolean isDraft() {
+            return url.name().startsWith(".") && url.name().endsWith(Disk.DRAFT_SUFFIX);
+        }
+    }
 
     /// Takes the objects of a listing.
     interface Visitor {

@@ -28,11 +28,14 @@ record WalCopyListing(WalCopyEpochDirectory place, NavigableMap<Long, Long> rang
 
     /// Lists all starts of a node, the oldest first. Objects with other names are left out.
     static List<WalCopyListing> list(ObjectStore store, ObjectUrl node) throws IOException {
-        return list(store, node, node);
+        return list(store, node, node, _ -> {});
     }
 
-    private static List<WalCopyListing> list(ObjectStore store, ObjectUrl node, ObjectUrl directory)
-            throws IOException {
+    /// Lists the starts within a directory.
+    ///
+    /// @param otherObjects takes the objects with other names
+    static List<WalCopyListing> list(ObjectStore store, ObjectUrl node, ObjectUrl directory,
+            ObjectStore.Visitor otherObjects) throws IOException {
         Map<WalCopyEpochDirectory, WalCopyListing> starts = new HashMap<>();
         store.list(directory, object -> {
             Matcher name = NAME.matcher(object.url().key().substring(node.prefix().length()));
@@ -48,6 +51,8 @@ record WalCopyListing(WalCopyEpochDirectory place, NavigableMap<Long, Long> rang
                     start.marks.add(number);
                 }
                 starts.put(place, new WalCopyListing(place, start.ranges, start.marks, start.bytes + object.bytes()));
+            } else {
+                otherObjects.visit(object);
             }
         });
         return starts.values().stream()
@@ -68,7 +73,7 @@ record WalCopyListing(WalCopyEpochDirectory place, NavigableMap<Long, Long> rang
 
     /// What the store has of this start at present.
     WalCopyListing listAgain(ObjectStore store) throws IOException {
-        return list(store, place.node(), place.url()).stream().findFirst().orElseGet(() -> empty(place));
+        return list(store, place.node(), place.url(), _ -> {}).stream().findFirst().orElseGet(() -> empty(place));
     }
 
     /// The first object that may be needed.

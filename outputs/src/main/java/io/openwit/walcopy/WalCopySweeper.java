@@ -13,6 +13,7 @@ import io.openwit.telemetry.Telemetry;
 import io.openwit.wal.WalPosition;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -166,13 +167,20 @@ public final class WalCopySweeper implements Stepper {
         liveEpochChanges = liveEpochs.changes();
         passMoments();
         long storedEnd = follower.storedEnd();
-        List<WalCopyListing> starts = WalCopyListing.list(store, epochDirectory.node());
+        List<ObjectUrl> drafts = new ArrayList<>();
+        ObjectUrl node = epochDirectory.node();
+        List<WalCopyListing> starts = WalCopyListing.list(store, node, node, object -> {
+            if (object.isDraft() && !epochDirectory.url().contains(object.url())) {
+                drafts.add(object.url());
+            }
+        });
         telemetry.metrics().walCopy.objects.set((double) starts.stream().mapToLong(WalCopyListing::objects).sum());
         telemetry.metrics().walCopy.objectBytes.set((double) starts.stream().mapToLong(WalCopyListing::bytes).sum());
         WalCopyListing own = starts.stream().filter(start -> start.place().equals(epochDirectory)).findFirst()
                 .orElse(WalCopyListing.empty(epochDirectory));
         List<WalCopyListing> others = starts.stream().filter(start -> !start.place().equals(epochDirectory)).toList();
         reportVanished(own, storedEnd, others);
+        deleteDrafts(drafts, others);
         boolean hasOthers = others.stream().anyMatch(start -> start.objects() > 0);
         goneEnd = hasOthers ? 0 : own.objects() > 0 ? Math.min(own.next(0), storedEnd) : storedEnd;
         Optional<List<WalCopyListing>> earlier = liveEpochs.endedOf(others);
@@ -181,6 +189,16 @@ public final class WalCopySweeper implements Stepper {
         settled.keySet().retainAll(others.stream().map(WalCopyListing::place).toList());
         for (WalCopyListing start : earlier.orElse(List.of())) {
             sweepEarlier(start);
+        }
+    }
+
+    /// Deletes what killed uploads have left in other starts. The drafts of a start with objects stay, because that
+    /// start may belong to a running node. An erasure waits for those objects, and so for the drafts too.
+    private void deleteDrafts(List<ObjectUrl> drafts, List<WalCopyListing> others) throws IOException {
+        for (ObjectUrl draft : drafts) {
+            if (others.stream().noneMatch(start -> start.objects() > 0 && start.place().url().contains(draft))) {
+                store.delete(draft);
+            }
         }
     }
 

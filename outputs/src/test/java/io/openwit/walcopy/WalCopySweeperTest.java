@@ -106,6 +106,24 @@ class WalCopySweeperTest {
         assertThat(inBucket()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void erasureDeletesTheDraftOfAKilledUpload(boolean isFirstUpload) throws IOException {
+        String name = "/.7f1c2a9e-3b4d-4e5f-8a6b-0c1d2e3f4a5b.tmp";
+        String killed = (isFirstUpload ? "wal/n1/1-0000abcd" : world.copy.place().url().key()) + name;
+        world.bucket.objects.put(killed, new byte[1]);
+        world.crash();
+        String inFlight = world.copy.place().url().key() + name;
+        world.bucket.objects.put(inFlight, new byte[1]);
+
+        Supplier<Optional<String>> left = world.sweeper.dropStored();
+        deliver();
+        world.run(MINUTE.multipliedBy(2));
+
+        assertThat(left.get()).isEmpty();
+        assertThat(world.bucket.keys()).contains(inFlight).doesNotContain(killed);
+    }
+
     @Test
     void objectsThatAreUnreadableOrOfOtherProgramsAreLeftAlone() throws IOException {
         List<String> foreign = List.of("wal/n1/99999999999-0000abcd/000000000001", "wal/n1/notes.txt");

@@ -106,10 +106,16 @@ public final class ArchiveBucketEraser {
     private void advance() throws IOException {
         if (days == null) {
             Set<ObjectUrl> found = new LinkedHashSet<>();
-            store.list(takesAbsentNodes() ? config.url() : config.folder(),
-                    object -> ArchiveObjectName.parse(object.url())
-                            .filter(name -> isErasedHere(name.folder()))
-                            .ifPresent(name -> found.add(ArchiveObjectName.dayOf(name.folder(), name.day()))));
+            store.list(takesAbsentNodes() ? config.url() : config.folder(), object -> {
+                ArchiveObjectName.parse(object.url())
+                        .filter(name -> isErasedHere(name.folder()))
+                        .ifPresent(name -> found.add(ArchiveObjectName.dayOf(name.folder(), name.day())));
+                // A killed upload has left a part of a pack, which no reader uses.
+                if (object.isDraft()
+                        && ArchiveObjectName.folderOf(object.url()).filter(this::isErasedHere).isPresent()) {
+                    store.delete(object.url());
+                }
+            });
             days = new ArrayDeque<>(found);
         } else if (!packs.isEmpty()) {
             try {

@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 record ArchiveObjectName(ObjectUrl folder, LocalDate day, String series, int number) {
     private static final Pattern FORM = Pattern.compile("(.+)/day=(\\d{4}-\\d\\d-\\d\\d)/"
             + "(?:\\d{6}-([0-9a-f]{16})-([1-9]\\d{0,8})\\.pack|([0-9a-f]{16})\\.series)");
+    private static final Pattern IN_A_DAY = Pattern.compile("(.+)/day=[^/]+/[^/]+");
     static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -42,6 +43,12 @@ record ArchiveObjectName(ObjectUrl folder, LocalDate day, String series, int num
         } catch (DateTimeException _) {
             return Optional.empty();
         }
+    }
+
+    /// `URL/NODE` for an object of any name in the directory of a day; empty for any other object.
+    static Optional<ObjectUrl> folderOf(ObjectUrl url) {
+        Matcher name = IN_A_DAY.matcher(url.key());
+        return name.matches() ? Optional.of(new ObjectUrl(url.bucket(), name.group(1))) : Optional.empty();
     }
 
     /// @return empty if the digits are not a day and a time

@@ -503,6 +503,21 @@ class ArchiveUploaderTest {
     }
 
     @Test
+    void anErasureDeletesTheDraftsOfKilledUploadsUnlessTheirNodeTakesPart() throws Exception {
+        for (String name : List.of("n1", "n2", "n3")) {
+            Path day = Files.createDirectories(bucket.resolve(name).resolve("day=2020-11-23"));
+            Files.writeString(day.resolve(".7f1c2a9e-3b4d-4e5f-8a6b-0c1d2e3f4a5b.tmp"), "secret");
+        }
+
+        ArchiveBucketEraser erasure = uploader.erase(
+                new ArchiveBucketEraser.Order(ACME, Instant.EPOCH, Set.of(node, new NodeId("n2")), Map.of()));
+        round();
+
+        assertThat(erasure.waitsFor()).isEmpty();
+        assertThat(files(bucket, ".tmp")).singleElement().matches(draft -> draft.startsWith(bucket.resolve("n2")));
+    }
+
+    @Test
     void anErasureWaitsUntilAPackWithADamagedIndexIsDeleted() throws Exception {
         append(ACME, "secret");
         round();
