@@ -284,6 +284,9 @@ final class SqlCallRewriter {
         if (types.stream().allMatch(type -> type == Plain.NUMBER)) {
             return Plain.NUMBER;
         }
+        if (!time.isTime() && types.contains(Plain.TIME_OF_DAY)) {
+            return Plain.TIME_OF_DAY;
+        }
         boolean isInterval = time.isTime()
                 ? name.equals("-") && types.stream().allMatch(SqlExpressionType::isTime)
                 : types.contains(Plain.INTERVAL) && !types.contains(Plain.UNKNOWN);

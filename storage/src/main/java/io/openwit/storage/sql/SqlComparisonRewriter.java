@@ -31,6 +31,7 @@ import java.util.stream.IntStream;
 /// |---|---|---|
 /// | a number | round `0.3` to an integer, and fail at `abc` | a number; if it is none, it differs from all numbers |
 /// | a time | ignore its offset or zone | the same point in time |
+/// | a time of day | ignore its offset or zone | an error, unless that zone is UTC |
 /// | an id | take the bytes of its characters | the bytes that its hex digits stand for |
 final class SqlComparisonRewriter {
     /// Each integer below this size has a double of its own.
@@ -116,6 +117,8 @@ final class SqlComparisonRewriter {
             toIds(operands, id.digits());
         } else if (type.isTime()) {
             toTimes(operands, type);
+        } else if (type == Plain.TIME_OF_DAY) {
+            refuseZones(operands);
         } else if (comparesNumbers(operands)) {
             toNumbers(operands, isOrder(comparison));
         } else if (isOrder(comparison) && ordersAttributes(operands)) {
@@ -327,6 +330,8 @@ final class SqlComparisonRewriter {
         SqlExpressionType type = commonType(values);
         if (type.isTime()) {
             toTimes(values, type);
+        } else if (type == Plain.TIME_OF_DAY) {
+            refuseZones(values);
         }
         return type instanceof AnyId id ? uniteIds(values, id.digits()) : type;
     }
@@ -417,6 +422,21 @@ final class SqlComparisonRewriter {
             // The engine would ignore a bad zone. It fails at this text, and `try` makes a null of the failure.
             edits.replace(literal, old -> text("bad time " + literal(old)));
             return Optional.empty();
+        }
+    }
+
+    /// Fails at a literal text with an offset or a zone, which the engine would ignore in a time of day.
+    void refuseZones(List<Node> timesOfDay) throws QueryFailedException {
+        for (Node time : timesOfDay) {
+            if (SqlTreeEditor.isText(time) && SqlLiteralParser.hasZoneOtherThanUtc(literal(time))) {
+                if (tryDepth == 0) {
+                    throw new QueryFailedException(INVALID, "a time of day cannot have an offset or a zone; write "
+                            + SqlLiteralParser.quoted(literal(time)) + " in UTC, or compare local times, as in"
+                            + " (event_time at time zone 'Europe/Berlin')::time > '12:30'");
+                }
+                // As in readInstant.
+                edits.replace(time, old -> text("bad time " + literal(old)));
+            }
         }
     }
 

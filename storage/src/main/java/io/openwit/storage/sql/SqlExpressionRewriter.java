@@ -28,6 +28,7 @@ final class SqlExpressionRewriter {
 
     private static final Pattern WITH_ZONE = Pattern.compile("timestamptz(_ns)?|timestamp with time zone");
     private static final Pattern WITHOUT_ZONE = Pattern.compile("date|datetime|timestamp(_[num]?s)?");
+    private static final Pattern TIMES_OF_DAY = Pattern.compile("time(_ns)?");
     private static final Pattern TEXTS = Pattern.compile("n?varchar|text|string|(bp)?char");
     private static final Pattern NUMBERS = Pattern.compile(
             "u?(tiny|small|big|huge)?int(eger|\\d++)?|long|short|signed"
@@ -265,6 +266,10 @@ final class SqlExpressionRewriter {
         if (name.equals("uuid") && from.isText()) {
             // Like the text that it comes from, a UUID can stand for an id.
             return Plain.TEXT;
+        }
+        if (TIMES_OF_DAY.matcher(name).matches()) {
+            comparisons.refuseZones(List.of(value));
+            return Plain.TIME_OF_DAY;
         }
         boolean zoned = WITH_ZONE.matcher(name).matches();
         if (!zoned && !WITHOUT_ZONE.matcher(name).matches()) {

@@ -29,6 +29,8 @@ sealed interface SqlExpressionType {
         NUMBER,
         /// The difference of two times.
         INTERVAL,
+        /// A time without a date, as from a cast to `time`.
+        TIME_OF_DAY,
         /// A time without a zone that the query contains. It is UTC, unless `at time zone` follows.
         WRITTEN_TIME,
         /// A point in time, as UTC.

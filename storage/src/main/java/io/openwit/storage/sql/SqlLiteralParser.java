@@ -29,6 +29,10 @@ final class SqlLiteralParser {
                     + "(?::(?<second>[0-5]?\\d)(?:\\.(?<fraction>\\d*+))?)?"
                     + "\\s*+(?<zone>[-+A-Za-z].*+)");
 
+    /// A time of day with a zone other than UTC, with or without a date before it.
+    private static final Pattern TIME_OUTSIDE_UTC = Pattern.compile(
+            "(?i)[-/\\\\\\d\\sT]*+:[\\d:.]++\\s*+(?!(?:Z|UTC|GMT)?(?:[-+][0:]++)?$)[-+A-Z].*+");
+
     /// A name after the offset, as in `+0200 CEST` or `+02:00[Europe/Berlin]`, adds nothing.
     private static final Pattern OFFSET = Pattern.compile(
             "(?i)(?:UTC|GMT)?([-+])(\\d\\d?)(?::?(\\d\\d)(?::?(\\d\\d))?)?(?: [A-Z]++|\\[[\\w/+-]++])?");
@@ -95,6 +99,11 @@ final class SqlLiteralParser {
         }
     }
 
+    /// Whether a text is a time such as `12:30+02:00`, whose zone matters.
+    static boolean hasZoneOtherThanUtc(String text) {
+        return TIME_OUTSIDE_UTC.matcher(text.strip()).matches();
+    }
+
     private static int number(Matcher time, String group) {
         return time.group(group) == null ? 0 : Integer.parseInt(time.group(group));
     }
@@ -156,7 +165,7 @@ final class SqlLiteralParser {
         return ("0".repeat(zeros) + id.group(1)).replaceAll("..", "\\\\x$0");
     }
 
-    private static String quoted(String text) {
+    static String quoted(String text) {
         return "'" + OneLineText.of(text) + "'";
     }
 }

@@ -117,7 +117,8 @@ final class SqlStarColumnFinder {
             return Plain.ATTRIBUTE;
         }
         // The rewriter converts nothing for such columns.
-        boolean arePlain = types.stream().allMatch(type -> type == Plain.UNKNOWN || type == Plain.NUMBER);
+        boolean arePlain = types.stream()
+                .allMatch(type -> type == Plain.UNKNOWN || type == Plain.NUMBER || type == Plain.TIME_OF_DAY);
         return arePlain ? Plain.UNKNOWN : Plain.MIXED;
     }
 

@@ -43,6 +43,41 @@ class QueryTimesTest {
         storage.close();
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "event_time::time > '12:30:00+02:00'",
+                "event_time::time > '12:30:00+02:00'::time",
+                "event_time::time > time '12:30:00.5 -05'",
+                "event_time::time_ns > '12:30:00 Europe/Berlin'",
+                "event_time::time between '10:00' and '12:30:00+0200'",
+                "event_time::time in ('10:00', '12:30:00+02')",
+                "event_time::time + interval 1 hour > '12:30:00+02:00'",
+                "event_time::time > '2026-07-01T12:30:00+02:00'",
+                "exists (from (select event_time::time as t from logs) where t > '12:30:00+02:00')"
+            })
+    void aTimeOfDayWithAnOffsetIsRefused(String condition) {
+        assertThatThrownBy(() -> storage.number("select count(*) from logs where " + condition))
+                .isInstanceOf(QueryFailedException.class)
+                .hasMessageContaining("a time of day cannot have an offset or a zone");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "event_time::time > '23:00'",
+                "event_time::time > '23:00:00Z'",
+                "event_time::time > time '23:00:00+00:00'",
+                "event_time::time - interval 1 hour > '22:00:00'",
+                "event_time::date + event_time::time < '2026-02-01 00:00+02:00'",
+                "event_time::time > '23:00' and try_cast('12:30:00+02:00' as time) is null",
+                "event_time::time > '23:00' and '12:30:00+02:00'::timetz is not null and body != '12:30:00+02:00'"
+            })
+    void aTimeOfDayInUtcIsCompared(String condition) throws QueryFailedException {
+        assertThat(storage.number("select count(*) from logs where event_time < '2026-07-02' and " + condition))
+                .isEqualTo(1);
+    }
+
     @Test
     void theOffsetOfATimeInJsonCounts() throws QueryFailedException {
         String member = "('{\"t\":\"1970-01-01T03:00:00+02:00\"}'::json -> 't')";
