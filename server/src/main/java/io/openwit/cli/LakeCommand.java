@@ -27,7 +27,8 @@ final class LakeCommand extends CommandGroup {
             description = {
                 "Moves the Parquet files of a running storage node into its lake, and deletes them on its disk.",
                 "The node goes on if this command is interrupted. After a restart of the node, run the command again.",
-                "No row is stored twice, however often it runs. Exit code 1 if a file is damaged or stays behind."
+                "No batch is imported twice, however often it runs. Exit code 1 if a file is damaged or stays behind.",
+                "If two ingest nodes have sent the same rows to two storage nodes, the lake gets both copies."
             })
     static final class Import extends AdminClientCommand {
 
