@@ -5,7 +5,7 @@ import java.util.Locale;
 /// What was corrected in a row that is kept. A row counts once for each reason.
 public enum CorrectionReason {
     /// Invalid UTF-8 was replaced by U+FFFD.
-    UTF8("invalid UTF-8 became U+FFFD"),
+    UTF8("invalid UTF-8 became U+FFFD", "invalid UTF-8 became U+FFFD"),
     /// A trace id or span id of a log record, a link or an exemplar has the wrong length or is all zero. It is stored
     /// as null.
     IDS("an invalid trace id or span id was cleared"),

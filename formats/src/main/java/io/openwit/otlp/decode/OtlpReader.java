@@ -49,9 +49,9 @@ import org.jspecify.annotations.Nullable;
 /// before and after the rows, where encoders write them ([ScopeLastRowFinder]). If that pass fails, a second one looks
 /// at every field, and its result counts.
 ///
-/// The client is told only of corrections that lose data: `truncated`, `empty_key` and `time_out_of_range`, and `utf8`
-/// in JSON and text, where the charset may be the cause. Many clients leave out the observed time, or send zeros for
-/// ids, and SDKs would log a warning for each of those requests.
+/// The client is told only of corrections that lose data: `truncated`, `empty_key`, `time_out_of_range` and `utf8`.
+/// Many clients leave out the observed time, or send zeros for ids, and SDKs would log a warning for each of those
+/// requests.
 ///
 /// Source: opentelemetry-proto 1.11; OTLP specification 1.8.
 public final class OtlpReader {

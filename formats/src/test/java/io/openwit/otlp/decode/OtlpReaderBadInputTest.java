@@ -386,6 +386,15 @@ class OtlpReaderBadInputTest {
         assertThat(reading.result.corrected(CorrectionReason.UTF8)).isEqualTo(1);
     }
 
+    @Test
+    void theClientIsToldOfInvalidUtf8() throws Exception {
+        byte[] record = message(2, message(5, message(1, new byte[] {'a', (byte) 0xff})));
+
+        Reading reading = new Reading(Signal.LOGS).read(message(1, message(2, record)));
+
+        assertThat(reading.result.notice(false)).isEqualTo("invalid UTF-8 became U+FFFD in 1 row");
+    }
+
     /// A row, or an event with its own keys, can take a hundred times as many bytes in memory as on the wire.
     @Test
     void aRequestThatWouldExpandFarBeyondItsSizeIsRefused() throws Exception {
