@@ -163,9 +163,12 @@ public record RedactedKafkaRecord(RequestEncoding encoding, byte[] value) {
         if (length == 0 || padded[0] == OtlpTags.RequestTag.RESOURCE_ENTRIES) {
             return false;
         }
+        // A text in a charset such as Shift_JIS is noise too, but it has no control characters apart from these.
+        boolean hasControls = IntStream.range(0, length)
+                .anyMatch(i -> padded[i] >= 0 && padded[i] < ' ' && "\t\n\r\33".indexOf(padded[i]) < 0);
         try {
             return !BinaryBodyDetector.findMagic(padded, 0, length).isEmpty()
-                    || !BinaryBodyDetector.findNoise(padded, 0, length, true).isEmpty()
+                    || (hasControls && !BinaryBodyDetector.findNoise(padded, 0, length, true).isEmpty())
                     || Snappy.isValidCompressedBuffer(padded, 0, length);
         } catch (IOException _) {
             return true;

@@ -355,7 +355,8 @@ class SecretsTest {
             default -> new ZstdOutputStream(value).setLong(27);
         }) {
             // The block of snappy has a literal of 13 bytes, a copy of `"pin"`, and a literal of 9 bytes.
-            out.write(compression.equals("snappy") ? json("\33\60{'key':'pin',\5\6\40:'tulip'}").getBytes(UTF_8) : line);
+            byte[] block = json("\33\60{'key':'pin',\5\6\40:'tulip'}").getBytes(UTF_8);
+            out.write(compression.equals("snappy") ? block : line);
             out.flush();
         }
 
