@@ -73,7 +73,8 @@ public final class RowCapper {
             CapCounter.Group own = minute.group(hashOf(by, row));
             CapCounter.Group group = own != null ? own : minute.groupOfService(services.hash(row));
             long number = minute.count(group);
-            if (number == cap.perMinute()) {
+            // A further attribute would move a metric point to a series of its own.
+            if (number == cap.perMinute() && rows.signal() != Signal.METRICS) {
                 choice.lastBeforeCap().set(row);
             } else if (number > cap.perMinute()) {
                 wanted.clear(row);

@@ -12,6 +12,10 @@ import io.opentelemetry.proto.collector.logs.v1.ExportLogsServiceRequest;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.logs.v1.LogRecord;
+import io.opentelemetry.proto.metrics.v1.AggregationTemporality;
+import io.opentelemetry.proto.metrics.v1.Metric;
+import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
+import io.opentelemetry.proto.metrics.v1.Sum;
 import io.openwit.columnar.BatchSealer;
 import io.openwit.columnar.read.DecodedBatchRows;
 import io.openwit.columnar.read.SealedBatchDecoder;
@@ -105,6 +109,24 @@ class RowCapperTest {
                     .containsExactly(List.of(mark), List.of(entry("a", "x"), mark, entry("z", "y")),
                             List.of(entry("a", number(1)), mark, entry("z", "y")), attributes.getLast());
         }
+    }
+
+    @Test
+    void theLastPointOfAMetricStaysInItsSeries() throws Exception {
+        NumberDataPoint point = NumberDataPoint.newBuilder().setTimeUnixNano(OtlpRequests.TIME).setAsInt(1).build();
+        Metric counter = Metric.newBuilder().setName("requests").setSum(Sum.newBuilder().setIsMonotonic(true)
+                .setAggregationTemporality(AggregationTemporality.AGGREGATION_TEMPORALITY_CUMULATIVE)
+                .addAllDataPoints(List.of(point, point, point))).build();
+        DecodedBatchRows rows =
+                DecodedBatchRows.open(new Reading(Signal.METRICS).read(OtlpRequests.metrics(counter)).seal(), 1 << 20);
+        RowCapper capper = new RowCapper(new OutputRowSelection(Set.of(Signal.METRICS), Set.of(),
+                List.of(new RowCap(Signal.METRICS, Optional.empty(), List.of(), 2))), clocks);
+
+        RowChoice choice = choose(capper, rows, ACME, 0);
+
+        assertThat(choice.rows()).hasToString("{0, 1}");
+        assertThat(choice.leftOut()).isEqualTo(Map.of("cap", 1));
+        assertThat(choice.outgoing(rows)).isSameAs(rows);
     }
 
     @Test
