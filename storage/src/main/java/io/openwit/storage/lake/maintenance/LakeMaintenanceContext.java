@@ -35,12 +35,13 @@ record LakeMaintenanceContext(Lake lake, StorageOnDisk store, RandomGenerator ra
         }
     }
 
-    /// A filter of 4 MiB, with 4 % false positives at five million objects. Each filter has its own seed, so that a
-    /// false positive of one pass does not repeat in each later pass.
-    BloomFilter<ObjectUrl> newFilter() {
+    /// Each filter has its own seed, so that a false positive of one pass does not repeat in each later pass.
+    ///
+    /// @param falsePositiveRate when the filter has this number of objects
+    BloomFilter<ObjectUrl> newFilter(int objects, double falsePositiveRate) {
         long seed = random.nextLong();
         Funnel<ObjectUrl> seeded = (url, hash) -> hash.putLong(seed).putUnencodedChars(String.valueOf(url));
-        return BloomFilter.create(seeded, 5_000_000, 0.04);
+        return BloomFilter.create(seeded, objects, falsePositiveRate);
     }
 
     Instant now() {

@@ -32,7 +32,7 @@ record OrphanCleanup(LakeMaintenanceContext context, Signal signal) {
         OtherInstallationCheck.check(context.lake());
         Instant limit = Collections.min(List.of(context.now(), timeOfStore(table))).minus(MIN_AGE);
         // The filter only keeps the offers few. The sweep decides, by references that it reads after the listing.
-        BloomFilter<ObjectUrl> named = context.newFilter();
+        BloomFilter<ObjectUrl> named = context.newFilter(5_000_000, 0.04); // 4 MiB
         ReferencedObjectFinder.visit(context, signal,
                 location -> ReferencedObjectFinder.urlOf(location).ifPresent(named::put),
                 (_, _) -> {});

@@ -1,9 +1,7 @@
 package io.openwit.storage.lake.maintenance;
 
-import com.google.common.hash.BloomFilter;
 import io.openwit.model.Signal;
 import io.openwit.objects.ObjectUrl;
-import io.openwit.storage.files.OneLineText;
 import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.VersionHint;
 import java.io.IOException;
@@ -14,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.iceberg.TableProperties;
 import org.apache.iceberg.util.PropertyUtil;
-import org.jspecify.annotations.Nullable;
 
 /// Deletes those of the offered objects that nothing names. Used by one thread.
 ///
@@ -37,12 +34,10 @@ final class UnreferencedObjectSweep {
     private final ObjectUrl directory;
     private final List<ObjectUrl> roots;
     private final ObjectUrl hint;
+    private final MissingFileCheck missingFiles;
 
     /// By the last part of the key, which is much cheaper to find in a location than its [ObjectUrl].
     private final Map<String, List<ObjectUrl>> offers = new LinkedHashMap<>();
-
-    /// Null until the references are first read.
-    private @Nullable MissingFileCheck missingFiles;
 
     private int offered;
     private long deleted;
@@ -55,6 +50,7 @@ final class UnreferencedObjectSweep {
         directory = table.directory();
         roots = List.of(directory.resolve("data"), directory.resolve("metadata"));
         hint = VersionHint.urlIn(directory);
+        missingFiles = new MissingFileCheck(context, directory, roots, MissingFileCheck.OBJECTS_PER_PASS);
     }
 
     /// Whether the table's property `gc.enabled` allows deleting. Tables that share files turn it off.
@@ -104,10 +100,7 @@ final class UnreferencedObjectSweep {
         if (!directory.equals(expected)) {
             throw refusal("the table's metadata has the location " + directory + " instead of " + expected);
         }
-        if (missingFiles == null) {
-            missingFiles = new MissingFileCheck(context, directory, roots);
-        }
-        ReferencedObjectFinder.visit(context, signal, this::keep, missingFiles::check);
+        missingFiles.run(check -> ReferencedObjectFinder.visit(context, signal, this::keep, check));
     }
 
     private void flush() throws IOException {
@@ -136,51 +129,6 @@ final class UnreferencedObjectSweep {
         if (namesakes != null && !namesakes.isEmpty()) {
             ReferencedObjectFinder.urlOf(location).filter(directory::contains).ifPresentOrElse(namesakes::remove,
                     namesakes::clear);
-        }
-    }
-
-    /// Checks that the files which a table names exist. Used by one thread.
-    ///
-    /// A missing file may be one whose name is damaged in a manifest without a checksum. Its object then looks like an
-    /// orphan, and it may be any object, so an [UnreferencedObjectSweep] deletes none.
-    private static final class MissingFileCheck {
-        private final LakeMaintenanceContext context;
-        private final ObjectUrl directory;
-        private final BloomFilter<ObjectUrl> existing;
-
-        /// Lists the directories, which saves a request for each file in them.
-        ///
-        /// @param directory of the table
-        MissingFileCheck(LakeMaintenanceContext context, ObjectUrl directory, List<ObjectUrl> roots)
-                throws IOException {
-            this.context = context;
-            this.directory = directory;
-            existing = context.newFilter();
-            for (ObjectUrl root : roots) {
-                context.lake().objects().list(root, object -> {
-                    context.checkGoingOn();
-                    existing.put(object.url());
-                });
-            }
-        }
-
-        /// @param source the object that names the file
-        /// @throws IOException the file is missing, or is not in the table's bucket
-        void check(String source, String location) throws IOException {
-            // A damaged name may lead to the bucket of a stranger, which gets no request.
-            ObjectUrl url =
-                    ReferencedObjectFinder.urlOf(location).filter(named -> named.bucket().equals(directory.bucket()))
-                            .orElseThrow(() -> refusal(source + " names " + OneLineText.of(location)
-                                    + ", which is not in the bucket of the table"));
-            if (existing.mightContain(url)) {
-                return;
-            }
-            // The file is newer than the listing, or in another directory.
-            context.checkGoingOn();
-            if (context.lake().objects().size(url).isEmpty()) {
-                throw refusal(source + " names " + OneLineText.of(location) + ", which does not exist");
-            }
-            existing.put(url);
         }
     }
 }

@@ -250,6 +250,29 @@ class LakeDeletionTest {
     }
 
     @Test
+    void everyMissingFileIsFoundAmongMoreObjectsThanOneFilterHolds() throws IOException {
+        List<String> existing = new ArrayList<>();
+        for (int n = 0; n < 200; n++) {
+            existing.add(ObjectUrl.of(stray("data/file-" + n)).toString());
+        }
+        ObjectUrl table = ObjectUrl.of(lake.logs);
+        MissingFileCheck files = new MissingFileCheck(node.upkeep, table, List.of(table.resolve("data")), 50);
+
+        files.run(check -> {
+            for (String location : existing) {
+                check.check("manifest", location);
+            }
+        });
+
+        assertThat(node.count("size .*/file-.*")).as("requests for listed files").isLessThan(75);
+        for (int n = 0; n < 20; n++) {
+            String missing = table.resolve("data").resolve("missing-" + n).toString();
+            assertThatThrownBy(() -> files.run(check -> check.check("manifest", missing)))
+                    .hasMessageContaining(missing + ", which does not exist");
+        }
+    }
+
+    @Test
     void sweepDeletesWhenItHoldsItsLimitOfOffers() throws IOException {
         lake.add(1);
         UnreferencedObjectSweep sweep =
