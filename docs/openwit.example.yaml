@@ -379,11 +379,11 @@ archive:
 #     # text
 #     exclude: {}
 #     where:
-#       # leaves out the logs that do not meet this condition in SQL; it sees the rows as they are stored
+#       # leaves out the rows of logs that do not meet this condition in SQL; it sees the rows as they are stored
 #       logs: ""
-#       # leaves out the traces that do not meet this condition in SQL; it sees the rows as they are stored
+#       # leaves out the rows of traces that do not meet this condition in SQL; it sees the rows as they are stored
 #       traces: ""
-#       # leaves out the metrics that do not meet this condition in SQL; it sees the rows as they are stored
+#       # leaves out the rows of metrics that do not meet this condition in SQL; it sees the rows as they are stored
 #       metrics: ""
 #     # share of traces to send, with their spans and log records, regardless of severity or status; metrics, and log
 #     # records without a trace id, are not sampled; spans get a threshold in their tracestate, so a backend can scale

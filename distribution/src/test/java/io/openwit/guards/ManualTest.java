@@ -97,7 +97,8 @@ class ManualTest {
         List<String> copied = Files.readAllLines(Path.of(".dockerignore"));
 
         assertThat(Modules.names()).isNotEmpty()
-                .allSatisfy(module -> assertThat(copied).contains("!" + module + "/pom.xml", "!" + module + "/src/main"));
+                .allSatisfy(
+                        module -> assertThat(copied).contains("!" + module + "/pom.xml", "!" + module + "/src/main"));
     }
 
     /// Sends one request of rows that are recognised one by one, as spans are.
