@@ -306,7 +306,7 @@ class MessageSizeTest {
             request[at] = request[at] == 'x' ? (byte) 0xFF : request[at];
         }
 
-        assertThat(send(Signal.LOGS, request)).isEqualTo(new Accepted(1, 0, 0, ""));
+        assertThat(send(Signal.LOGS, request)).isEqualTo(new Accepted(1, 0, 0, "invalid UTF-8 became U+FFFD in 1 row"));
     }
 
     @Test
