@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 /// Alarm `dead-letters` is active while there are any. If a note is damaged, the tenant of the rows is unknown. Such a
 /// dead letter is kept but cannot be sent, and alarm `dead-letters-damaged` names the file. The same holds for damaged
 /// rows.
+///
+/// Design note: dead letters are plain files, so that the operator can read them without a node. A separate log would
+/// need segments, recovery and followers.
 public final class BatchDeadLetterStore implements ScrubPacer.Check {
     private static final Logger LOG = Logger.getLogger(BatchDeadLetterStore.class.getName());
     private static final String HANDOFF = "handoff";

@@ -18,7 +18,10 @@ import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
 /// Makes the tokens for IAM access control of Amazon MSK. A token is a presigned URL, which no client ever calls.
 /// Thread-safe.
 ///
-/// Design note: it stands in this package because the AWS SDK does. Source: AWS's library `aws-msk-iam-auth`.
+/// Design note: this class stands in this package because the AWS SDK does. AWS's library `aws-msk-iam-auth` is not
+/// used, because it serves only Apache's client, and brings further parts of the SDK.
+///
+/// Source: AWS's library `aws-msk-iam-auth`.
 public final class MskTokenSigner {
     private static final Duration LIFETIME = Duration.ofMinutes(15);
 

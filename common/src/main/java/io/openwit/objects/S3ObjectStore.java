@@ -246,7 +246,8 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     private static void pointTo(URI endpoint, S3ClientBuilder builder) {
-        // Several stores refuse the optional checksums. A bucket with Object Lock needs them, so the variable counts.
+        // Several stores refuse the optional checksums. A bucket with Object Lock needs them, so the operator turns
+        // them on with `AWS_REQUEST_CHECKSUM_CALCULATION=when_supported`.
         if (SdkSystemSetting.AWS_REQUEST_CHECKSUM_CALCULATION.getStringValue().isEmpty()) {
             builder.requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED);
         }

@@ -32,6 +32,9 @@ import org.postgresql.ds.PGSimpleDataSource;
 ///
 /// Every call is one transaction that sets its own limits, and leaves nothing in the session. A pooler such as
 /// PgBouncer may therefore give each transaction another session.
+///
+/// Design note: this costs a read two more round trips. There is no faster mode for a direct connection, because the
+/// node cannot detect a pooler.
 public final class MetadataDatabase implements AutoCloseable {
     public static final int CONNECT_SECONDS = PostgresConnector.CONNECT_SECONDS;
     public static final int ANSWER_SECONDS = PostgresConnector.ANSWER_SECONDS;

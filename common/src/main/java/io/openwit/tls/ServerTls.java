@@ -48,6 +48,9 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 
 /// The TLS of one port. Thread-safe.
+///
+/// Design note: all ports use the TLS of the JDK. BoringSSL costs half as much, but the admin port's Jetty cannot use
+/// it, so the code that reports failed handshakes and withdraws certificates would be needed twice.
 public final class ServerTls {
     static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 

@@ -39,6 +39,9 @@ import java.util.stream.LongStream;
 ///
 /// When storage is turned on again after `handoff.enabled: false`, it gets what the WAL still has, and
 /// `archive restore` sends the rest.
+///
+/// Design note: the WAL keeps no rows for a removed output, because it would fill and throttle clients hours after the
+/// change.
 public final class OutputReconciler {
     private static final Logger LOG = Logger.getLogger(OutputReconciler.class.getName());
 

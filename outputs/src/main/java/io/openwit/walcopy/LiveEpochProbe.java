@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 /// node's recipients. Only a process that knows that it was replaced hands its starts over.
 ///
 /// Owned by the thread of its [#job]. The methods that share state with the sweeper are synchronized.
+///
+/// Design note: a heartbeat in place of the roll call would cost an idle node a PUT every few seconds.
 final class LiveEpochProbe {
     static final long READ_NANOS = 2_000_000_000L;
     static final int ANSWER_READS = 5;

@@ -8,7 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.Optional;
 
-/// A batch in an object: what a replay needs of its frame. The fingerprints are left out.
+/// A batch in an object: what a replay needs of its frame. The fingerprints are left out, because a replay needs none,
+/// and they do not compress.
 ///
 /// @param endpoint the name of the storage endpoint that the batch goes to; empty if it goes to none
 /// @param position of its frame in the WAL

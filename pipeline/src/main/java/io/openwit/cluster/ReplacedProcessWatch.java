@@ -12,6 +12,8 @@ import java.util.function.Supplier;
 ///
 /// This process then accepts nothing more. What it still sends is rejected by storage and Postgres, which know the
 /// epoch of its successor.
+///
+/// Outside a cluster, a start cannot ask for a running process with its name, so the later start always wins.
 public final class ReplacedProcessWatch implements OnDemandStepper {
     /// After a pause, batches are throttled at most this long while Postgres does not answer.
     private static final long MAX_HOLD_NANOS = 5_000_000_000L;

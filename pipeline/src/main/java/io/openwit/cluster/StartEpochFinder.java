@@ -19,6 +19,9 @@ import java.util.logging.Logger;
 /// The WAL may be lost, or restored from an older copy. If the node then started with an epoch that was in use before,
 /// storage and Postgres would take it for a process that has been replaced. So all that know epochs of the node are
 /// asked. The clock stands in for those that cannot be asked, because it is ahead of every earlier start.
+///
+/// Design note: the epoch does not always come from the clock, because every restart would then depend on a correct
+/// clock.
 public final class StartEpochFinder {
     private static final Logger LOG = Logger.getLogger(StartEpochFinder.class.getName());
 

@@ -89,6 +89,9 @@ final class RequestPartsBuilder implements OpenBatchProvider {
     /// A row that its content identifies must reach the node of its resource. Other logs stay together if their
     /// resources may alternate, because each section costs time and an entry in the window of requests. The choice
     /// depends on the request alone, or for Kafka on the partition, so a retry takes the same way.
+    ///
+    /// Design note: one ingest node for a whole OTLP request would make fewer batches. But a service's logs would then
+    /// reach every node, and each node counts its own `cap`.
     @Override
     public long routingHash(long resourceHash) {
         ExportRequest request = pending.request();

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// There is no timer: batches that arrive during a force are the next group. Stepped by the thread `wal-writer`, a
 /// platform thread that is never interrupted.
+///
+/// Design note: the writer has a thread of its own. If a gateway worker or an event loop forced the WAL, a disk that
+/// hangs would stall that thread's requests, and the gateway could not throttle them.
 final class WriteLoop implements Stepper {
     private static final Logger LOG = Logger.getLogger(WriteLoop.class.getName());
 

@@ -22,6 +22,9 @@ import java.util.logging.Logger;
 /// A dump keeps old partitions until it ends, so the table can exceed `maxBytes` meanwhile. On Postgres 11, a dump also
 /// delays new partitions.
 ///
+/// Design note: `detach partition concurrently` does not help, because it waits for the dump too, and cannot run in a
+/// transaction.
+///
 /// @param kept how many days are kept, today included
 /// @param maxBytes the limit for all days together, indexes included
 /// @param keepsRecentDays whether today and yesterday stay even beyond `maxBytes`

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// Only a write that fails on a full disk lets the writer go on. The batches of the group are throttled, the segment is
 /// abandoned, and the next segment says in `previousEnd` where it ended. If the open segment is deleted from outside,
 /// the next group goes to a new segment.
+///
+/// Design note: groups go through the page cache, because direct writes cost the followers more than they save the
+/// writer.
 final class SegmentWriter {
     private static final Logger LOG = Logger.getLogger(SegmentWriter.class.getName());
 

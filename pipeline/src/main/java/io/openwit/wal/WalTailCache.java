@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// oldest chunk that no [Loan] holds. If loans hold all chunks, groups bypass the tail: the writer never waits.
 ///
 /// Thread-safe: the monitor guards the list of chunks and their borrowers.
+///
+/// A batch that is damaged in its file is still delivered whole while this cache has it. Recovery and `wal verify` read
+/// only files.
 public final class WalTailCache {
     /// Bytes of a chunk, unless segments are smaller. A larger group bypasses the tail.
     public static final int CHUNK_BYTES = 4 << 20;

@@ -21,6 +21,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /// `erase`.
+///
+/// Design note: the command calls each node, because no store is read by all nodes, and only the command can say which
+/// nodes it has not reached.
 @Command(
         name = "erase",
         description = {

@@ -83,6 +83,7 @@ final class IngestConnections implements IngestNodeRouteUpdater.Connector {
     /// Starts the thread that follows the cluster.
     void follow(Stepper routes, KafkaOffsetClaimer claimer) {
         if (wiring.get(SourceSettings.KAFKA_ENABLED)) {
+            // Gossip does not name dead ingest nodes to a new process, but they may have uncommitted Kafka records.
             KnownMembersFile file = new KnownMembersFile(wiring.directory().resolve("ingest-nodes"), claimer::nodes);
             claimer.expect(file.read());
             routing.start("ingest-nodes-file", Job.every(Duration.ofSeconds(1), wiring.clocks(), file::step));

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// Reads log records into rows. Not thread-safe.
 ///
 /// Source: opentelemetry-proto 1.11, `LogRecord`.
+///
+/// Design note: each log record gets a fingerprint, although most logs match only as a whole request. The request's
+/// fingerprint is made from those of its rows, so without them a retry across an upgrade would not be recognised.
 final class OtlpLogRecordReader extends OtlpRowReader {
     private static final int TEXT_TAG = 1;
     private static final int ID_TAG = 2;

@@ -13,6 +13,9 @@ import java.util.BitSet;
 ///
 /// It keeps up to 8 MiB for the next batch, and as much for the next request. The rows of a batch are never expanded
 /// as a whole: writing ends with the first row that does not fit.
+///
+/// Design note: an output does not forward the bytes that a client has sent. Those bytes lack the effects of rules and
+/// deduplication, and the WAL would hold each row twice.
 public final class OtlpRequestWriter implements AutoCloseable {
     /// A batch with more bytes is damaged. Those of a gateway have at most 4 MiB without compression.
     private static final int MAX_OPENED_BYTES = 64 << 20;

@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
 /// `max_in_flight_bytes`, and the other queues wait until the timeout.
 ///
 /// Times are those of the monotonic clock. Owned by one thread.
+///
+/// Design note: the bytes of a failed request are not kept. They would take memory for the whole outage, and the WAL
+/// has the rows.
 final class OtlpSender implements AutoCloseable {
     /// After this many rejected rows in a row, the backend probably rejects all. One random row then decides for each
     /// batch of a rejected request, because halving it to the end takes two requests for each row.

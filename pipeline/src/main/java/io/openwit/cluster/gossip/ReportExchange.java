@@ -13,6 +13,8 @@ import java.util.function.BiConsumer;
 /// Each second, a report goes to up to 16 members, in turn. So a larger cluster has older figures.
 ///
 /// Design note: figures change every second. In a member's description, each change would make all members fetch it.
+/// A page cannot ask the other admin ports instead, because they listen on loopback by default, and each may have its
+/// own token. Postgres is no place for the figures either, because gateways have no connection to it.
 public final class ReportExchange {
     /// Most members that get a report at a time. In a larger cluster they take turns, so the cost does not grow.
     static final int MAX_RECIPIENTS = 16;

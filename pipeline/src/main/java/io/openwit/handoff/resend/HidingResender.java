@@ -37,6 +37,8 @@ import java.util.function.Supplier;
 /// each row keeps its index, and a hash or a replacement that it got at its arrival stays as it is.
 ///
 /// Owned by one thread.
+///
+/// A value that only looks like a hash is taken for one, so `hash` leaves it as it is.
 public final class HidingResender implements Resender {
     /// A batch is expanded to OTLP in pieces of this size.
     private static final int PIECE_BYTES = 256 << 10;

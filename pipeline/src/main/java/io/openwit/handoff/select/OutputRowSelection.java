@@ -20,6 +20,9 @@ import java.util.stream.Stream;
 
 /// The rows that an output gets: its keys `signals`, `tenants` and `select`. Immutable.
 ///
+/// Design note: `select.exclude` and `select.min_severity` are not translated into a `where`, because a condition
+/// cannot express how they treat missing values and the names of levels.
+///
 /// @param tenants empty for all tenants
 /// @param conditions a row must meet each one that applies to its signal
 public record OutputRowSelection(Set<Signal> signals, Set<TenantId> tenants,

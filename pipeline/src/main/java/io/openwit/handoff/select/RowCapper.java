@@ -15,6 +15,9 @@ import java.util.stream.Collectors;
 /// Applies the `select` of one output to its batches, with the caps. Each row must be shown to it only once.
 ///
 /// Owned by one thread.
+///
+/// Design note: the output's thread applies `select`, and the backlog pool does not, because the caps and the sent
+/// record depend on the order of the rows.
 public final class RowCapper {
     private static final long MIXER = 0x9E3779B97F4A7C15L;
 

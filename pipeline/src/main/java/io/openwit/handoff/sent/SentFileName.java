@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
 /// The name of a file of the sent record, such as `1405-5f3a9c0e12d4b678.sent`. It has notes on the batches that
 /// arrived in the five minutes from 14:05 UTC, and belongs to one writer.
 ///
+/// Design note: each writer has its own files, so that a restore can write while the node runs. A file covers five
+/// minutes, so that a reader holds only some minutes in memory.
+///
 /// @param slot the number of those five minutes since 1970
 public record SentFileName(long slot, long writer) {
     static final long SLOT_NANOS = Duration.ofMinutes(5).toNanos();

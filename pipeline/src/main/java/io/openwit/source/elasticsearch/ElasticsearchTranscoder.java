@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Converts an Elasticsearch bulk request, or a single document, to OTLP. Notes for the answer what has become of each
 /// action.
+///
+/// Design note: a document with an `_id` is recognised row by row, because most shippers group a retry differently. Its
+/// content counts too, so a reused id loses no document.
 public final class ElasticsearchTranscoder implements Transcoder {
     /// The answer has an item for each action, so their number and the size of the answer are limited.
     public static final int MAX_ACTIONS = 1 << 18;

@@ -24,6 +24,9 @@ import java.util.Map;
 ///
 /// Design note: the series of a classic histogram stay separate. They arrive in different requests, and state would
 /// change the fingerprints of a retry.
+///
+/// Unlike a log line, a series gets no pod or host in its resource, because the label `pod` of a metric often names its
+/// subject and not its sender.
 public final class RemoteWriteTranscoder implements Transcoder {
     private static final int MAX_EXEMPLAR_SERIES = 1 << 16;
     private static final String NOT_EXPRESSIBLE = "native histogram that OTLP cannot express: it has float counts, is a"

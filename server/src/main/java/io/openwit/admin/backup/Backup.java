@@ -40,6 +40,9 @@ import java.util.function.LongConsumer;
 /// Design note: a hold in the node would let a slow backup fill the WAL. For hard links all writers would have to
 /// pause, and a killed backup would keep erased rows.
 ///
+/// Storage and the archive in a backup can have batches that its WAL lacks. Those batches do no harm, because a
+/// restored node never uses their ids again.
+///
 /// @param acceptsDamage whether a complete backup is replaced although the node's files are damaged
 /// @param maxOpenFiles how many files of the node may be pinned at once
 /// @param progress receives the bytes copied so far

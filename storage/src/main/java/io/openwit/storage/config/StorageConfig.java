@@ -9,6 +9,9 @@ import java.util.Optional;
 
 /// What a storage node runs with: the keys of [StorageSettings], and what the node derives from other sections.
 ///
+/// The batches of one sender and signal share a stream. So at the limit of pending rows, one tenant's flood delays the
+/// other tenants until the next conversion.
+///
 /// @param dir data directory, used by this node alone; created if missing
 /// @param sqlMemoryBytes memory for queries; larger data spills to `tmp/`
 /// @param tls empty for a Flight server without TLS. A client certificate is as good as a token

@@ -389,7 +389,7 @@ class IncreasesTest {
                 .isZero();
     }
 
-    /// Also the benchmark of the view: it prints the CPU time for docs/performance.md. On a slow machine the
+    /// Also the benchmark of the view: it prints the CPU time of each query. On a slow machine the
     /// day exceeds the default timeout of a query, so the test raises that timeout.
     @Test
     @Tag(Effort.NIGHTLY)

@@ -51,6 +51,8 @@ import org.jspecify.annotations.Nullable;
 /// the assignments of the group.
 ///
 /// It uses Apache's admin client, which connects with the first query. Not thread-safe.
+///
+/// Design note: librdkafka gives topic ids only from version 2.3 on, so Apache's admin client serves both consumers.
 final class KafkaAdminQueries implements BrokerQueries, AutoCloseable {
     private static final Logger LOG = Logger.getLogger(KafkaAdminQueries.class.getName());
 

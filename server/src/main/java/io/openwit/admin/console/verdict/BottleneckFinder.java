@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The verdict looks for a limit only after it has found a symptom, and blames a key only if a stage has reached that
 /// key's limit. A small value that harms nothing is the operator's choice.
+///
+/// Design note: the node changes no key by itself, because a larger fetch or buffer takes memory, and another batch
+/// size can store a retry twice. The verdict does not compare a node with its own past, because a node that has always
+/// been slow would then look healthy.
 final class BottleneckFinder {
     /// A stage is saturated from this share of busy time on.
     static final double SATURATED = 0.85;

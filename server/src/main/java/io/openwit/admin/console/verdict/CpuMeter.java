@@ -10,6 +10,9 @@ import java.util.Map;
 /// Measures how long the threads of this process run, and how long they wait for a core. Not thread-safe.
 ///
 /// Source: Linux, `Documentation/scheduler/sched-stats.rst`. Other systems give [Cpu#UNKNOWN].
+///
+/// Design note: the wait for a core shows both a container's CPU limit and a busy neighbour, which the node's CPU time
+/// does not.
 final class CpuMeter {
     /// The oldest is first.
     private final Deque<Reading> readings = new ArrayDeque<>();

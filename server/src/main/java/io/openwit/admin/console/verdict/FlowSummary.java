@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// The figures that a node sends to the other members. They name no tenant, because gossip is not encrypted. Rates are
 /// rows per second, and a stage that the node lacks is null.
 ///
+/// Design note: `advice` is apart from `trouble`, because `trouble` can fail `cluster --check`, on which scripts wait.
+///
 /// @param trouble the node's verdict without its drain and most of its alarms; null if all is well
 /// @param advice the node's verdict if it names a limit; null otherwise
 /// @param sources the rate of each
