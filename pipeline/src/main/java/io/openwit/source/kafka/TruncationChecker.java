@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
 /// Asks whether the partitions in the phase [CheckingTruncation] have lost their end, and returns them to the
 /// [StartOffsetChooser]. One query at a time runs in the background, because it can take seconds. Not thread-safe.
 ///
+/// A partition without an answer waits with an alarm, because its next records may have offsets that the node has read.
+///
 /// Without the topic's id or leader epochs, the node notices a lost end only if the partition ends before the node's
 /// offset, and `auto_offset_reset` then applies. So brokers should keep `unclean.leader.election.enable: false`.
 final class TruncationChecker {
     private static final Logger LOG = Logger.getLogger(TruncationChecker.class.getName());
 
-    /// After this many failed lookups, a partition is read even if the brokers do not say whether it was truncated.
+    /// Limits the retries of a lookup if the node [cannot ask][#isGuaranteeOff] these brokers at all.
     private static final int MAX_FAILURES = 3;
 
     private final BrokerQueries queries;
@@ -76,8 +78,11 @@ final class TruncationChecker {
     private void onAnswer(KafkaPartition partition, CheckingTruncation phase, Answer answer) {
         PartitionProgress known = phase.known();
         OptionalLong firstLost = answer.firstLost.get(partition);
-        if (firstLost == null && phase.before().failures() < MAX_FAILURES) {
-            startOffsets.retryLater(partition, phase.before(), answer.failure, 0);
+        if (firstLost == null && (phase.before().failures() < MAX_FAILURES || !isGuaranteeOff())) {
+            // The partition stays suspect, even if new records fill it up to the known offset meanwhile.
+            var suspect = new AwaitingOffset(phase.before().rule(), known, true, phase.before().failures(), 0);
+            String why = "the partition may have been truncated: " + answer.failure.getMessage();
+            startOffsets.retryLater(partition, suspect, new KafkaFailure(why, answer.failure), 0);
             return;
         }
         // The last record must not make the partition suspect again.
@@ -90,5 +95,11 @@ final class TruncationChecker {
                     requireNonNull(known.lastRecord()).offset() + 1);
         }
         partitions.setPhase(partition, new AwaitingOffset(phase.before().rule(), rest, false));
+    }
+
+    /// Whether the login or the brokers have never given a topic id, which [GuaranteeWatch] reports. A commit can still
+    /// have an id, from another login or from the source of a mirrored topic.
+    private boolean isGuaranteeOff() {
+        return !queries.hasSeenTopicId() && queries.whyNoTopicIds().isPresent();
     }
 }

@@ -150,6 +150,11 @@ class PlayedClient implements KafkaClient, BrokerQueries {
     }
 
     @Override
+    public boolean hasSeenTopicId() {
+        return !ids.isEmpty();
+    }
+
+    @Override
     public boolean knowsSeveralBrokers() {
         return hasSeveralBrokers;
     }

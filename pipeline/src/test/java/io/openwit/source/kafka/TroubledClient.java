@@ -48,6 +48,11 @@ class TroubledClient implements KafkaClient, BrokerQueries {
     }
 
     @Override
+    public boolean hasSeenTopicId() {
+        return inner.queries().hasSeenTopicId();
+    }
+
+    @Override
     public boolean knowsSeveralBrokers() {
         return inner.queries().knowsSeveralBrokers();
     }

@@ -14,11 +14,14 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The first partition ends at 90, although the group has committed 100 and has fetched the records up to 109.
 class TruncationCheckTest extends PlayedGroup {
@@ -114,9 +117,33 @@ class TruncationCheckTest extends PlayedGroup {
         assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-records-lost");
     }
 
-    @Test
-    void aPartitionThatNeverGetsAnAnswerIsReadWithAWarning() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPartitionWaitsWithAnAlarmForAsLongAsItGetsNoAnswer(boolean adminClientFails) throws IOException {
         answers.clear();
+        whyNoTopicIds = Optional.of("the admin client has timed out").filter(_ -> adminClientFails);
+        start(directory, FIRST, SECOND);
+        runFor(70);
+        assertThat(resumed).containsOnlyKeys(SECOND);
+        assertThat(server.telemetry.alarms().standing())
+                .containsOnlyKeys("kafka-partition-unplaced", "kafka-partition-stalled")
+                .allSatisfy((_, detail) -> assertThat(detail).contains("otlp_logs/0"));
+
+        range = new Range(0, 200);
+        answers.put(FIRST, OptionalLong.of(80));
+        runFor(3);
+
+        assertThat(resumed).containsEntry(FIRST, 80L);
+        assertThat(lostRecords()).isEqualTo(10);
+        assertThat(server.telemetry.alarms().standing()).doesNotContainKey("kafka-partition-unplaced");
+    }
+
+    /// The commit has its topic id from another login, or from the cluster that the topic was mirrored from.
+    @Test
+    void aPartitionIsReadWithAWarningIfTheBrokersHaveNeverGivenATopicId() throws IOException {
+        answers.clear();
+        ids.clear();
+        whyNoTopicIds = Optional.of("the brokers give no topic ids");
         try (LoggedWarnings warnings = new LoggedWarnings()) {
             start(directory, FIRST);
             runFor(10);

@@ -17,6 +17,9 @@ public interface BrokerQueries {
     /// Why the last call of [#topicIds] has brought none, if the login or the brokers are the cause.
     Optional<String> whyNoTopicIds();
 
+    /// Whether an answer to [#topicIds] has ever had an id.
+    boolean hasSeenTopicId();
+
     /// Why the login has no valid token; empty if it has one, or needs none.
     Optional<String> whyNoToken();
 

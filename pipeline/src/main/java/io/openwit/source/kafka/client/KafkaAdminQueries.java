@@ -86,9 +86,10 @@ final class KafkaAdminQueries implements BrokerQueries, AutoCloseable {
     /// The answers to [#clusterIds] by address.
     private final Map<String, String> clusterIds = new ConcurrentSkipListMap<>();
 
-    // The admin client's thread sets these three.
+    // The admin client's thread sets these four.
     private volatile @Nullable String clusterId;
     private volatile @Nullable String whyNoTopicIds;
+    private volatile boolean hasSeenTopicId;
     private volatile boolean knowsSeveralBrokers;
 
     /// Set when a query for ids or high watermarks had no answer. The next query opens a new admin client, because the
@@ -129,6 +130,11 @@ final class KafkaAdminQueries implements BrokerQueries, AutoCloseable {
     @Override
     public Optional<String> whyNoTopicIds() {
         return Optional.ofNullable(whyNoTopicIds);
+    }
+
+    @Override
+    public boolean hasSeenTopicId() {
+        return hasSeenTopicId;
     }
 
     @Override
@@ -356,6 +362,7 @@ final class KafkaAdminQueries implements BrokerQueries, AutoCloseable {
 
     private Map<String, TopicId> together(Map<String, Uuid> ids, @Nullable String cluster) {
         whyNoTopicIds = ids.containsValue(Uuid.ZERO_UUID) ? "the brokers give no topic ids, as before Kafka 2.8" : null;
+        hasSeenTopicId = hasSeenTopicId || ids.values().stream().anyMatch(id -> !id.equals(Uuid.ZERO_UUID));
         String name = String.valueOf(cluster);
         return ids.entrySet().stream().filter(each -> !each.getValue().equals(Uuid.ZERO_UUID))
                 .collect(toMap(Map.Entry::getKey, each -> new TopicId(name, each.getValue().toString())));
