@@ -136,8 +136,8 @@ public final class KafkaComponent {
             Map<String, String> properties = KafkaClientOpener.withInstanceId(
                     KafkaConfigCheck.properties(wiring.config()), wiring.directory().path(), subscription);
             Map<String, String> used = wantsShortSession ? KafkaClientOpener.withShortSession(properties) : properties;
-            KafkaClient client =
-                    wiring.get(KafkaSettings.KAFKA_CLIENT).open(used, login, subscription, wiring.virtualThreads());
+            KafkaClient client = wiring.get(KafkaSettings.KAFKA_CLIENT).open(used, login, subscription,
+                    task -> Thread.ofPlatform().daemon().name("kafka-client").start(task));
             KafkaSource source = new KafkaSource(
                     wiring.config(),
                     topics,

@@ -41,7 +41,7 @@ final class JavaConsumerOpener implements AutoCloseable {
             Pattern.compile("A service is not available|\\((21|22|29|33|34|37|60)\\)");
 
     private final Properties properties;
-    private final Executor virtualThreads;
+    private final Executor platformThreads;
     private final PollSizeLimit pollSize = new PollSizeLimit();
 
     /// Completes when the next attempt may begin.
@@ -51,9 +51,9 @@ final class JavaConsumerOpener implements AutoCloseable {
     private @Nullable KafkaFailure lastFailure;
 
     /// @param properties read at each attempt
-    JavaConsumerOpener(Properties properties, Executor virtualThreads) {
+    JavaConsumerOpener(Properties properties, Executor platformThreads) {
         this.properties = properties;
-        this.virtualThreads = virtualThreads;
+        this.platformThreads = platformThreads;
     }
 
     /// Waits only for the first attempt. After a failure, each call throws at once until an attempt has succeeded.
@@ -114,7 +114,7 @@ final class JavaConsumerOpener implements AutoCloseable {
     }
 
     private CompletableFuture<KafkaConsumer<ByteBuffer, ByteBuffer>> attemptAfterPause() {
-        return pause.thenApplyAsync(_ -> create(properties), virtualThreads);
+        return pause.thenApplyAsync(_ -> create(properties), platformThreads);
     }
 
     private KafkaConsumer<ByteBuffer, ByteBuffer> create(Properties with) {

@@ -98,8 +98,8 @@ final class JavaKafkaClient implements KafkaClient {
     /// @param queries closed with this
     /// @throws KafkaFailure the properties are wrong
     JavaKafkaClient(Map<String, Object> properties, String subscription, KafkaAdminQueries queries,
-            Executor virtualThreads) throws KafkaFailure {
-        opener = new JavaConsumerOpener(this.properties, virtualThreads);
+            Executor platformThreads) throws KafkaFailure {
+        opener = new JavaConsumerOpener(this.properties, platformThreads);
         this.queries = queries;
         topics = Pattern.compile(subscription);
         this.properties.putAll(properties);

@@ -122,11 +122,11 @@ public enum KafkaClientOpener {
     }
 
     /// @param properties in librdkafka's names; `bootstrap.servers` and `group.id` are among them
-    /// @param virtualThreads runs the attempts to open Apache's client
+    /// @param platformThreads runs the attempts to open Apache's client, and closes librdkafka's replaced consumers
     /// @throws KafkaFailure librdkafka is asked for but not installed, or the client does not support a property; the
     ///     message says what to do
     public KafkaClient open(Map<String, String> properties, Optional<KafkaLogin> login, Subscription topics,
-            Executor virtualThreads) throws KafkaFailure {
+            Executor platformThreads) throws KafkaFailure {
         Map<String, String> all = new TreeMap<>(properties);
         all.putIfAbsent("client.id", "openwit");
         all.putIfAbsent("check.crcs", "true");
@@ -137,7 +137,7 @@ public enum KafkaClientOpener {
         all.putIfAbsent("topic.metadata.refresh.interval.ms", NEW_TOPICS_MILLIS);
         fix(all, STRATEGY, COOPERATIVE);
         fix(all, PROTOCOL, CLASSIC);
-        KafkaClient client = open(all, login, topics.pattern, virtualThreads);
+        KafkaClient client = open(all, login, topics.pattern, platformThreads);
         LOG.log(Level.INFO, "Kafka is read by {0}: topics={1}", new Object[] {client.name(), topics.rules});
         return client;
     }
@@ -172,31 +172,31 @@ public enum KafkaClientOpener {
     }
 
     private KafkaClient open(Map<String, String> all, Optional<KafkaLogin> login, String subscription,
-            Executor virtualThreads) throws KafkaFailure {
+            Executor platformThreads) throws KafkaFailure {
         return switch (this) {
-            case AUTO -> openChoice(all, login, subscription, virtualThreads);
-            case LIBRDKAFKA -> openLibrdkafka(Librdkafka.load(), all, login, subscription);
+            case AUTO -> openChoice(all, login, subscription, platformThreads);
+            case LIBRDKAFKA -> openLibrdkafka(Librdkafka.load(), all, login, subscription, platformThreads);
             case JAVA -> new JavaKafkaClient(
                     JavaClientProperties.of(all, login), subscription, new KafkaAdminQueries(all, login),
-                    virtualThreads);
+                    platformThreads);
         };
     }
 
     private static KafkaClient openChoice(Map<String, String> all, Optional<KafkaLogin> login, String subscription,
-            Executor virtualThreads) throws KafkaFailure {
+            Executor platformThreads) throws KafkaFailure {
         return switch (AutoClientChoice.of(all)) {
             case Library(Librdkafka library) -> {
                 LOG.info("auto takes librdkafka, because " + library.name() + " keeps all guarantees with this login");
-                yield openLibrdkafka(library, all, login, subscription);
+                yield openLibrdkafka(library, all, login, subscription, platformThreads);
             }
             case NoLibrary(String why) -> {
                 LOG.info("auto takes Apache's Java client, because " + why);
-                yield JAVA.open(all, login, subscription, virtualThreads);
+                yield JAVA.open(all, login, subscription, platformThreads);
             }
             case WeakLibrary weak -> {
                 LOG.info("auto takes Apache's Java client instead of librdkafka, because " + weak.weakness());
                 try {
-                    yield JAVA.open(all, login, subscription, virtualThreads);
+                    yield JAVA.open(all, login, subscription, platformThreads);
                 } catch (KafkaFailure e) {
                     throw weak.refusal(String.valueOf(e.getMessage()));
                 }
@@ -205,13 +205,13 @@ public enum KafkaClientOpener {
     }
 
     private static KafkaClient openLibrdkafka(Librdkafka library, Map<String, String> all, Optional<KafkaLogin> login,
-            String subscription) throws KafkaFailure {
+            String subscription, Executor platformThreads) throws KafkaFailure {
         Map<String, String> withDefaults = new TreeMap<>(library.defaults());
         withDefaults.putAll(login.map(its -> its.propertiesFor(library, all)).orElse(all));
         if (all.containsKey("reconnect.backoff.ms") && !all.containsKey(Librdkafka.MAX_RECONNECT)) {
             withDefaults.remove(Librdkafka.MAX_RECONNECT); // the library refuses a maximum below the first pause
         }
         return new LibrdkafkaClient(library, withDefaults, login, subscription,
-                new KafkaAdminQueries(JavaClientProperties.sharedWithLibrdkafka(all), login));
+                new KafkaAdminQueries(JavaClientProperties.sharedWithLibrdkafka(all), login), platformThreads);
     }
 }

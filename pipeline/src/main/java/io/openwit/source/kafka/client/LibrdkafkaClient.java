@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
@@ -50,12 +52,16 @@ final class LibrdkafkaClient implements KafkaClient {
     /// (`queued.min.messages`).
     private static final int MAX_LAST_POLLS = 1_000_000;
 
+    /// Limits the wait for a replaced consumer to close. A consumer that hangs keeps its threads and its memory.
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
+
     private final Librdkafka library;
     private final Map<String, String> properties;
     private final Pattern topics;
     private final KafkaAdminQueries queries;
     private final Optional<KafkaLogin> login;
     private final LibrdkafkaFetchScheduler fetcher;
+    private final Executor platformThreads;
 
     // These belong to one instance of the library's consumer; see [#replaceInstance].
     private LibrdkafkaInstance instance;
@@ -99,13 +105,15 @@ final class LibrdkafkaClient implements KafkaClient {
     /// @param login empty if the library needs no tokens, or only its own
     /// @param subscription a regular expression that begins with `^`
     /// @param queries closed with this
+    /// @param platformThreads closes replaced consumers; a virtual thread that hangs in the library blocks its carrier
     /// @throws KafkaFailure the properties are wrong
     LibrdkafkaClient(Librdkafka library, Map<String, String> properties, Optional<KafkaLogin> login,
-            String subscription, KafkaAdminQueries queries)
+            String subscription, KafkaAdminQueries queries, Executor platformThreads)
             throws KafkaFailure {
         this.library = library;
         this.properties = properties;
         this.queries = queries;
+        this.platformThreads = platformThreads;
         topics = Pattern.compile(subscription);
         this.login = login;
         fetcher = new LibrdkafkaFetchScheduler(KafkaClientOpener.fetchBytes(properties), this::end, this::setPaused);
@@ -168,6 +176,11 @@ final class LibrdkafkaClient implements KafkaClient {
     /// Handles the partitions that the group assigns or revokes, and acknowledges them.
     @SuppressWarnings("unused") // called by its name
     private void rebalance(MemorySegment handle, int what, MemorySegment partitions, MemorySegment opaque) {
+        if (isReplaced(handle)) {
+            // While a consumer closes, this answers any rebalance. Source: `rd_kafka_cgrp_handle_assign_op`.
+            library.assign.call(handle, MemorySegment.NULL);
+            return;
+        }
         rebalanced = true;
         try {
             List<KafkaPartition> affected =
@@ -209,7 +222,7 @@ final class LibrdkafkaClient implements KafkaClient {
     @SuppressWarnings("unused") // called by its name
     private void committed(MemorySegment handle, int error, MemorySegment offsets, MemorySegment opaque) {
         Receiver to = receiver;
-        if (to == null) {
+        if (to == null || isReplaced(handle)) {
             return;
         }
         try {
@@ -231,6 +244,11 @@ final class LibrdkafkaClient implements KafkaClient {
         } catch (Throwable e) {
             noteCallbackFailure("the answer to a commit was not handled", e);
         }
+    }
+
+    /// A replaced consumer calls back on the thread that closes it, and so must not change this client.
+    private boolean isReplaced(MemorySegment handle) {
+        return handle.address() != client.address();
     }
 
     private void noteCallbackFailure(String what, Throwable cause) {
@@ -274,14 +292,25 @@ final class LibrdkafkaClient implements KafkaClient {
         // Opens first: if that fails, this member does not make the group rebalance at each attempt.
         LibrdkafkaInstance next = openInstance();
         pauseAndLeaveGroup();
-        closeInstance();
+        LibrdkafkaInstance replaced = instance;
+        LibrdkafkaCommitQueue replacedCommits = asyncCommits;
         use(next);
+        closeWithinLimit(replaced, replacedCommits);
         isMember = false;
         mustRejoin = true;
         if (!assigned.isEmpty()) {
             loseAssignment(to);
         }
         subscribe();
+    }
+
+    private void closeWithinLimit(LibrdkafkaInstance replaced, LibrdkafkaCommitQueue commits) {
+        boolean isClosed = CompletableFuture.runAsync(() -> closeInstance(replaced, commits), platformThreads)
+                .thenApply(_ -> true).completeOnTimeout(false, CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS).join();
+        if (!isClosed) {
+            LOG.warning("a replaced consumer of " + name() + " does not close, and the node reads on with a new one:"
+                    + " waited_ms=" + CLOSE_LIMIT.toMillis());
+        }
     }
 
     /// Records that are dropped while this member leaves must not count as read.
@@ -495,17 +524,17 @@ final class LibrdkafkaClient implements KafkaClient {
         if (KafkaClientOpener.hasOwnInstanceId(properties) && fatalError == null) {
             leaveGroup();
         }
-        closeInstance();
+        closeInstance(instance, asyncCommits);
         if (!isMember && fatalError == null) {
             queries.removeMember();
         }
         queries.close();
     }
 
-    private void closeInstance() {
-        library.closeConsumer.call(client);
-        asyncCommits.close();
-        instance.close();
+    private void closeInstance(LibrdkafkaInstance consumer, LibrdkafkaCommitQueue commits) {
+        library.closeConsumer.call(consumer.client);
+        commits.close();
+        consumer.close();
     }
 
     /// A member with a `group.instance.id` leaves only if it gives up its subscription before it closes. Source:
