@@ -105,6 +105,12 @@ public final class KafkaConfigCheck {
             if (signal == null && isOtlp && !fromHeader && !pattern.contains("{signal}")) {
                 signal = signalOfCollectorTopic(pattern).label();
             }
+            boolean isTenantOpen = fromHeader && tenant == null && !pattern.contains("{tenant}");
+            if (isTenantOpen && config.get(AccessSettings.AUTHENTICATION) && !fields.containsKey("require_token")) {
+                throw new IllegalArgumentException("pattern \"" + pattern + "\": authentication is enabled, but"
+                        + " from_header lets any producer name any tenant: add require_token: true, or"
+                        + " require_token: false if you trust all producers of the topic");
+            }
             rules.add(new TopicMapping(
                     pattern,
                     format,

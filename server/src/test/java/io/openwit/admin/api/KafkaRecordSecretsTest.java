@@ -90,12 +90,12 @@ class KafkaRecordSecretsTest extends KafkaRecordFixture {
         use("hash: [messaging.kafka.message.key, messaging.header.user, tenant]");
         topic.key = "ann".getBytes(UTF_8);
         topic.add(LINE, "user=bob", "tenant=shop");
-        read(WRONG_FORMAT + ", from_header: true");
+        read(WRONG_FORMAT + ", from_header: true, require_token: false");
         ByteArrayOutputStream shown = new ByteArrayOutputStream();
         new InputDeadLetterService(store, new InputDeadLetterRedriver(List.of()))
                 .show(store.id(store.newest(_ -> true, 1).getFirst()), shown);
 
-        redrive("format: ndjson, from_header: true, attributes: [key], headers: [user]");
+        redrive("format: ndjson, from_header: true, require_token: false, attributes: [key], headers: [user]");
 
         assertThat(shown.toString(UTF_8)).contains(hashOf("ann"), hashOf("bob")).doesNotContain("\"ann\"", "\"bob\"");
         assertThat(stored("tenant")).containsExactly("shop");

@@ -137,7 +137,8 @@ class KafkaRecordTokenTest extends KafkaRecordFixture {
 
     /// Without a value, no release can redrive a dead letter.
     @ParameterizedTest
-    @ValueSource(strings = {LINES, "format: ndjson", "format: text, from_header: true", "format: text, tenant: shop"})
+    @ValueSource(strings = {LINES, "format: ndjson", "format: text, from_header: true, require_token: false",
+        "format: text, tenant: shop"})
     void noRedriveStoresARefusedRecord(String laterEntry) throws Exception {
         topic.add(LINE, "tenant=shop", "authorisation=Bearer " + TOKEN).add(LINE, "tenant=shop", BEARER);
 
@@ -164,7 +165,7 @@ class KafkaRecordTokenTest extends KafkaRecordFixture {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {"require_token: true | false", "require_token: false | true",
-        "from_header: true | false", "tenant: shop | true"})
+        "from_header: true, require_token: false | false", "tenant: shop | true"})
     void anUndecodableRecordKeepsNoTokenAndIsRedrivenIntoItsTenant(String laterFields, boolean redacts)
             throws Exception {
         if (redacts) {
@@ -235,7 +236,7 @@ class KafkaRecordTokenTest extends KafkaRecordFixture {
     @Test
     void aDeadLetterFromBeforeRequireTokenIsNotRedriven() throws Exception {
         topic.add(TEXT, "tenant=shop");
-        read("format: ndjson, from_header: true");
+        read("format: ndjson, from_header: true, require_token: false");
 
         List<String> reasons = redrive("format: text, from_header: true, require_token: true").reasons();
 

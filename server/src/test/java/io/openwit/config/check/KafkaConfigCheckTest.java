@@ -160,6 +160,25 @@ class KafkaConfigCheckTest {
                 .hasMessageContaining(advice);
     }
 
+    @Test
+    void withAuthenticationAHeaderNamesTheTenantOnlyIfRequireTokenIsWritten() {
+        assertThatThrownBy(() -> readWithAuthentication("pattern: app, format: text, from_header: true"))
+                .hasMessageContainingAll("pattern \"app\"", "require_token: true", "require_token: false");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pattern: app, require_token: true", "pattern: app, require_token: false",
+        "pattern: app, tenant: acme", "pattern: \"app_{tenant}\""})
+    void withAuthenticationFromHeaderIsAcceptedIfTheEntryDecidesOnTokensOrTenant(String fields) throws Exception {
+        assertThat(KafkaConfigCheck.topics(readWithAuthentication("from_header: true, " + fields))).hasSize(1);
+    }
+
+    private Config readWithAuthentication(String fields) throws Exception {
+        Path tokens = Files.writeString(directory.resolve("tokens.yaml"), "tokens: []");
+        return read(ENABLED, BROKERS, "security.authentication.enabled=true",
+                "security.authentication.tokens_file=" + tokens, "ingestion.kafka.topics=[{" + fields + "}]");
+    }
+
     /// Sets the key in a file, with `--set` and in the environment.
     private List<Config> fromEachOrigin(String key, String value, String otherSet) throws Exception {
         Path file = Files.writeString(directory.resolve("openwit.yaml"), key + ": " + value + "\n");
