@@ -30,7 +30,7 @@ class PartitionProgressTest {
                 PartitionProgress::lastRecord, PartitionProgress::holders).containsExactly(SECOND, TOPIC, LAST, TWO);
     }
 
-    /// Release 0.8.0 takes the settled records from between the second and the third colon.
+    /// The settled records stand between the second and the third colon.
     @Test
     void notesWithoutATopicIdLeaveTheSettledRecordsReadable() {
         PartitionProgress progress = PartitionProgress.of(100, SECOND).withNotes(null, KafkaRecordHolders.NONE);
@@ -46,7 +46,7 @@ class PartitionProgressTest {
     @ValueSource(strings = {
         "", "openwit:latest", "openwit1:100::topic:cluster", "other next=100 nodes=",
         "openwit1:99::topic:cluster next=99 nodes=", // a tool has changed the offset
-        "openwit1:100::topic:cluster next=99 nodes=", // 0.8.0 has taken the notes for a part of the id
+        "openwit1:100::topic:cluster next=99 nodes=", // the notes belong to an earlier offset
         "openwit1:100::topic:cluster next=100 nodes=a b", "openwit1:100::topic:cluster next=100 last=1@2"})
     void anyNodeMayHaveRecordsUnlessTheNotesOfThisOffsetListTheNodes(String metadata) {
         assertThat(new PartitionProgress(100, metadata).holders()).isEqualTo(KafkaRecordHolders.ANY);

@@ -30,8 +30,8 @@ public record PartitionProgress(long next, String metadata) {
 
     private static final String VERSION = "openwit1:";
 
-    /// Releases up to 0.8.0 take the notes for a part of the cluster's id, and may commit them again with a later
-    /// offset. So the notes repeat the offset.
+    /// The notes repeat their offset, and count only for that offset. Stored metadata can have the notes of an earlier
+    /// offset behind a current prefix.
     private static final Pattern NOTES = Pattern.compile(
             " next=(\\d+)(?: last=(\\d{1,18})@(\\d{1,9}))?(?: nodes=((?:[\\w.-]{1,64}(?:,|$))*+))?$");
 
@@ -73,7 +73,7 @@ public record PartitionProgress(long next, String metadata) {
                 : holders.nodes().stream().map(NodeId::value).sorted().collect(Collectors.joining(",", " nodes=", "")));
         String plain = withoutNotes();
         String head = plain.startsWith(VERSION) ? plain : prefix(next);
-        // The colon ends the list of settled records for the earlier releases.
+        // The colon ends the list of settled records if no topic id follows it.
         String text = head + (head.split(":", -1).length == 3 ? ":" : "") + " next=" + next + notes;
         return new PartitionProgress(next, notes.isEmpty() ? plain : text);
     }
