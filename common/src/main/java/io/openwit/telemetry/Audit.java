@@ -38,11 +38,12 @@ public final class Audit {
     private static final String UNDRAIN_ORDERED = "undrain_ordered";
     private static final String IMPORT_ORDERED = "lake_import_ordered";
     private static final String REPAIR_ORDERED = "lake_repair_ordered";
+    private static final String NODE_FORGOTTEN = "lake_node_forgotten";
     private static final String ERASURE_ORDERED = "erasure_ordered";
     private static final String ERASURE_FINISHED = "erasure_finished";
     private static final List<String> EVENTS = List.of(
             ACCESS_REFUSED, HANDSHAKE_REFUSED, QUOTA_REACHED, FILE_RELOADED, FILE_REFUSED, DRAIN_ORDERED,
-            UNDRAIN_ORDERED, IMPORT_ORDERED, REPAIR_ORDERED, ERASURE_ORDERED, ERASURE_FINISHED);
+            UNDRAIN_ORDERED, IMPORT_ORDERED, REPAIR_ORDERED, NODE_FORGOTTEN, ERASURE_ORDERED, ERASURE_FINISHED);
 
     private static final String BEFORE_EVENT = ",\"event\":\"";
 
@@ -113,6 +114,11 @@ public final class Audit {
     /// An operator has ordered this node to repair the lake.
     public void repairOrdered(String client) {
         add(MAX_WAITING, REPAIR_ORDERED, "client", address(client));
+    }
+
+    /// An operator has declared a storage node of the lake gone for good.
+    public void lakeNodeForgotten(String node, String client) {
+        add(MAX_WAITING, NODE_FORGOTTEN, "node", node, "client", address(client));
     }
 
     /// An operator has ordered the erasure of a tenant, or this node has finished it.

@@ -520,7 +520,7 @@ public final class Metrics {
             new Label("event",
                     "`access_refused`, `handshake_refused`, `quota_reached`, `file_reloaded`, `file_refused`,"
                             + " `drain_ordered`, `undrain_ordered`, `lake_import_ordered`, `lake_repair_ordered`,"
-                            + " `erasure_ordered` or `erasure_finished`"));
+                            + " `lake_node_forgotten`, `erasure_ordered` or `erasure_finished`"));
     public final Counter auditDropped = counter(
             "openwit_audit_dropped_total", "events",
             "Events left out of the audit file because of a flood");

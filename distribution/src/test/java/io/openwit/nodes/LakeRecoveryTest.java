@@ -19,6 +19,8 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -195,6 +197,26 @@ class LakeRecoveryTest {
                 awaitRowsInTable(35);
                 awaitNoAlarm(storage, "set-back");
             }
+        }
+    }
+
+    @Test
+    void queriesNameAGoneStorageNodeUntilTheOperatorForgetsIt() throws Exception {
+        try (NodeInJvm node = NodeInJvm.start(directory, "storage", withLake(settings("s1")))) {
+            String url = node.url("admin", "").toString();
+            try (Connection postgres = SharedPostgres.connect(SharedPostgres.databaseOf(directory));
+                    Statement insert = postgres.createStatement()) {
+                insert.execute("insert into openwit_lake_peers values ('s9', '127.0.0.1', 0, false, '', '2000-01-01')");
+            }
+            Ended before = Ended.openwit(directory, "query", "--url", url, "select count(*) from logs");
+
+            Ended forgotten = Ended.openwit(directory, "lake", "forget", "s9", "--url", url);
+
+            assertThat(before.errors()).contains("do not answer: s9", "openwit lake forget NODE");
+            assertThat(forgotten.out()).as(forgotten.errors()).contains("queries go on without s9");
+            assertThat(Ended.openwit(directory, "query", "--url", url, "select count(*) from logs").code()).isZero();
+            assertThat(Ended.openwit(directory, "lake", "forget", "s9", "--url", url).errors())
+                    .contains("the lake knows no storage node s9");
         }
     }
 

@@ -230,6 +230,13 @@ public enum AdminPath {
                     + " also with `finding`, `registered`, `table_files` and `kept_files`. 403 for a tenant's token."
                     + " 404 on a node without a lake. 503 if Postgres, the bucket or the catalog fails, or a repair"
                     + " runs."),
+    LAKE_FORGET(
+            "POST", "/api/lake/forget",
+            "Lets the queries of all nodes go on without a storage node that is gone for good.",
+            AdminAccessLevel.OPERATOR,
+            "The body is the name of the node.",
+            "200 with `node`. 400 if the node is unknown, or was running within the last 30 seconds. 403 for a tenant's"
+                    + " token. 404 on a node without a lake. 503 if Postgres fails."),
     CLUSTER(
             "GET", "/api/cluster",
             "The nodes of the cluster, with their state, load and share of the rows.",

@@ -1,5 +1,6 @@
 package io.openwit.cli;
 
+import io.openwit.admin.api.LakeForgetPage;
 import io.openwit.admin.api.LakeImportPages.State;
 import io.openwit.admin.api.LakeRepairPage;
 import io.openwit.cli.client.AdminClient;
@@ -13,12 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
 /// The commands for the Iceberg tables of `lake.warehouse`.
 @Command(
         name = "lake",
         description = "Works on the Iceberg tables of lake.warehouse.",
-        subcommands = {LakeCommand.Import.class, LakeCommand.Repair.class})
+        subcommands = {LakeCommand.Import.class, LakeCommand.Repair.class, LakeCommand.Forget.class})
 final class LakeCommand extends CommandGroup {
 
     /// `lake import`.
@@ -122,6 +124,25 @@ final class LakeCommand extends CommandGroup {
             } else {
                 printLine("the lake has lost no rows, so no archive needs to be restored");
             }
+            return ExitCode.DONE;
+        }
+    }
+
+    /// `lake forget`.
+    @Command(
+            name = "forget",
+            description = {
+                "Lets queries go on without a storage node that is gone for good.",
+                "Queries then lack the rows that the node had not uploaded, until you restore them from the archive.",
+                "Any running storage node does the work for all. A forgotten node that starts again is known again."
+            })
+    static final class Forget extends AdminClientCommand {
+        @Parameters(paramLabel = "NODE", description = "Its node.id, as the error of a query gives it.")
+        private String node = "";
+
+        @Override
+        int run(AdminClient admin) throws CommandException, InterruptedException {
+            printLine("queries go on without " + admin.post("/api/lake/forget", node, LakeForgetPage.class).node());
             return ExitCode.DONE;
         }
     }

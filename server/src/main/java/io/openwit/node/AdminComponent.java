@@ -10,6 +10,7 @@ import io.openwit.admin.api.BatchTraceLookup;
 import io.openwit.admin.api.DeadLetterPages;
 import io.openwit.admin.api.DeadLettersOfKind;
 import io.openwit.admin.api.KafkaStatusPages;
+import io.openwit.admin.api.LakeForgetPage;
 import io.openwit.admin.api.LakeImportPages;
 import io.openwit.admin.api.LakeRepairPage;
 import io.openwit.admin.api.RejectedBatchPrinter;
@@ -57,6 +58,7 @@ import io.openwit.process.Wiring;
 import io.openwit.source.SourceSettings;
 import io.openwit.source.http.HttpSettings;
 import io.openwit.storage.StorageNode;
+import io.openwit.storage.lake.ledger.StoragePeerTable;
 import io.openwit.wal.follower.FollowerService;
 import java.time.Duration;
 import java.time.Instant;
@@ -131,11 +133,17 @@ final class AdminComponent {
     }
 
     /// @param storage has a lake
-    void showRepair(StorageNode storage) {
+    void showLake(StorageNode storage, StoragePeerTable peers) {
         routes().add(AdminPath.LAKE_REPAIR, question -> {
             // The event comes first, because a repair that fails halfway has had an effect too.
             wiring.telemetry().audit().repairOrdered(question.client());
             return LakeRepairPage.of(storage.repairLake());
+        });
+        routes().add(AdminPath.LAKE_FORGET, question -> {
+            NodeId node = new NodeId(question.body().strip());
+            peers.forget(node);
+            wiring.telemetry().audit().lakeNodeForgotten(node.value(), question.client());
+            return new LakeForgetPage(node.value());
         });
     }
 

@@ -246,7 +246,7 @@ final class Startup {
         threads.start();
         StorageComponent storage = openStorage(cluster, ownToken, Optional.of(lake));
         shutdownSteps.add("lake-maintenance", threads.maintainWith(storage.node(), erasure::add)::run);
-        admin.showRepair(storage.node());
+        admin.showLake(storage.node(), lake.ledger().peers());
         return storage;
     }
 

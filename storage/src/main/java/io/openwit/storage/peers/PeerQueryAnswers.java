@@ -94,7 +94,7 @@ final class PeerQueryAnswers implements AutoCloseable {
             warnings.add("the answer may lack the newest rows of storage nodes that do not answer: "
                     + String.join(", ", silent.subList(0, Math.min(silent.size(), MAX_NAMED)))
                     + (silent.size() > MAX_NAMED ? " and " + (silent.size() - MAX_NAMED) + " more" : "")
-                    + " (start them; a node that is gone for good counts for an hour)");
+                    + " (start them, or run `openwit lake forget NODE` for a node that is gone for good)");
         }
         readers.stream()
                 .flatMap(reader -> reader.warnings.stream().map(text -> "on " + reader.peer.node() + ", " + text))

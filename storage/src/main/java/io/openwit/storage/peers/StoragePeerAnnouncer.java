@@ -18,19 +18,15 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 
-/// Keeps this node in the [StoragePeerTable], and removes the nodes that have been gone for long. Its steps run on the
-/// thread `lake-announce`, and any thread may call the other methods.
+/// Keeps this node in the [StoragePeerTable]. Its steps run on the thread `lake-announce`, and any thread may call the
+/// other methods.
+///
+/// Design note: no timer removes a silent node. A node stages rows without asking Postgres, so only its own stop can
+/// show that it has none.
 public final class StoragePeerAnnouncer implements Stepper {
-    /// Queries name a node that is gone for this long in their warning.
-    static final Duration FORGET_AFTER = Duration.ofHours(1);
-
-    /// After an outage of Postgres all nodes look gone. They get this long to announce themselves again.
-    static final Duration GRACE = Duration.ofMinutes(1);
-
     private static final Duration EVERY = Duration.ofSeconds(3);
 
     /// The start and the stop of the node wait this long for Postgres.
@@ -45,13 +41,10 @@ public final class StoragePeerAnnouncer implements Stepper {
     private final String secret;
     private final Executor threads;
 
-    /// Held during each call to Postgres. Guards the four fields below it.
+    /// Held during each call to Postgres. Guards [#job].
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Job job;
-    private long calledNanos;
-    private long forgetNanos;
-    private boolean wasAnswered;
 
     /// Empty before the start and after the stop.
     private volatile Optional<Peer> self = Optional.empty();
@@ -101,21 +94,9 @@ public final class StoragePeerAnnouncer implements Stepper {
     }
 
     private void announce() throws IOException {
-        long now = store.clocks.monotonicNanos();
-        if (!wasAnswered || now - calledNanos > EVERY.plus(GRACE.dividedBy(2)).toNanos()) {
-            // The last call to Postgres has failed or stood still, or this process has stood still.
-            forgetNanos = now + GRACE.toNanos();
-        }
-        calledNanos = now;
-        wasAnswered = false;
         for (Peer peer : self.stream().toList()) {
             table.announce(peer);
-            if (now - forgetNanos >= 0) {
-                forgetNanos = now + GRACE.toNanos();
-                table.forget(FORGET_AFTER);
-            }
         }
-        wasAnswered = true;
     }
 
     /// Withdraws the node, unless it has staged rows. Call this when no more rows can be staged.
@@ -131,7 +112,8 @@ public final class StoragePeerAnnouncer implements Stepper {
         try {
             table.withdraw(peer);
         } catch (IOException e) {
-            LOG.log(Level.INFO, "queries name this node for an hour: {0}", e.getMessage());
+            LOG.warning("this node has no staged rows, but cannot withdraw from the lake; if it stays stopped, run"
+                    + " `openwit lake forget " + node + "`: " + e.getMessage());
         }
     }
 

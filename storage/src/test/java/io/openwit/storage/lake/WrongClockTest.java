@@ -82,7 +82,7 @@ class WrongClockTest {
                 set seen_at = seen_at + interval '40 days', heard_since = heard_since + interval '40 days'""");
 
         ledger.prune(Signal.LOGS, 1, Duration.ZERO);
-        peers.forget(Duration.ofHours(1));
+        peers.forget(new NodeId("killed"));
         own.report(0, () -> Duration.ZERO);
         execute("update openwit_lake_nodes set heard_since = heard_since - interval '1 minute'");
 

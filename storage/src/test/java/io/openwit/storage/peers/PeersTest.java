@@ -52,7 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Effort.WIDE)
 class PeersTest {
     private static final String SILENT = ": the answer may lack the newest rows of storage nodes that do not answer: ";
-    private static final String REMEDY = " (start them; a node that is gone for good counts for an hour)";
+    private static final String REMEDY =
+            " (start them, or run `openwit lake forget NODE` for a node that is gone for good)";
 
     @TempDir
     Path dir;
@@ -96,33 +97,45 @@ class PeersTest {
         try (ServerSocket hanging = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             table.announce(new Peer(new NodeId("s9"), "127.0.0.1", hanging.getLocalPort(), false, "secret"));
 
-            table.forget(StoragePeerAnnouncer.FORGET_AFTER);
+            setLastSeen("s9", "2000-01-01");
             assertThat(countAndWarning(s1)).isEqualTo(0 + SILENT + "s9" + REMEDY);
 
-            table.forget(Duration.ZERO);
+            table.forget(new NodeId("s9"));
             assertThat(countAndWarning(s1)).isEqualTo("0");
         }
     }
 
     @Test
-    void goneNodeIsForgottenOnlyAfterAMinuteWithoutAStandstill() throws Exception {
+    void goneNodeStaysKnownHoweverLongItIsSilent() throws Exception {
         TestClocks clocks = new TestClocks(SealedLogs.MIDNIGHT);
         StorageOnDisk store =
                 new SteppedStore(new SimulatedDisk(1), RunningStorage.config(SteppedStore.ROOT), clocks, 1).store;
         table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
-        nodes.lake.database.change(
-                connection -> SqlWithParameters.execute(connection,
-                        "update openwit_lake_peers set seen_at = '2000-01-01'"));
+        setLastSeen("s9", "2000-01-01");
         StoragePeerAnnouncer announcer = new StoragePeerAnnouncer(store, nodes.lake.lake, new Random(1), Runnable::run);
         announcer.open(0);
 
-        for (int seconds : List.of(30, 40, 30, 30)) {
-            assertThat(table.all()).hasSize(2);
-            clocks.advanceMillis(seconds * 1_000L);
+        for (int step = 0; step < 10; step++) {
+            clocks.advanceMillis(30_000);
             announcer.step();
         }
 
-        assertThat(table.all()).extracting(Peer::node).containsExactly(nodes.lake.lake.node());
+        assertThat(table.all()).extracting(Peer::node)
+                .containsExactlyInAnyOrder(nodes.lake.lake.node(), new NodeId("s9"));
+    }
+
+    @Test
+    void runningOrUnknownNodeCannotBeForgotten() throws Exception {
+        table.announce(new Peer(new NodeId("s9"), "127.0.0.1", 0, false, "secret"));
+
+        assertThatThrownBy(() -> table.forget(new NodeId("s9"))).hasMessageStartingWith("s9 was running");
+        assertThatThrownBy(() -> table.forget(new NodeId("s8"))).hasMessage("the lake knows no storage node s8");
+        assertThat(table.all()).hasSize(1);
+    }
+
+    private void setLastSeen(String node, String day) throws IOException {
+        nodes.lake.database.change(connection -> SqlWithParameters.execute(
+                connection, "update openwit_lake_peers set seen_at = '" + day + "' where node = '" + node + "'"));
     }
 
     @Test

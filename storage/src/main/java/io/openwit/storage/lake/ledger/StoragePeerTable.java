@@ -3,7 +3,6 @@ package io.openwit.storage.lake.ledger;
 import io.openwit.model.NodeId;
 import io.openwit.postgres.SqlWithParameters;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 
 /// The table `openwit_lake_peers`: the storage nodes that may have staged rows, and how a query reaches them.
@@ -35,11 +34,19 @@ public record StoragePeerTable(PostgresLakeLedger ledger) {
                 "delete from openwit_lake_peers where node = ? and secret = ?", peer.node.toString(), peer.secret);
     }
 
-    /// Removes the nodes that have not announced themselves for this long.
-    public void forget(Duration silence) throws IOException {
-        ledger.update(
-                "delete from openwit_lake_peers where 1000 * abs(extract(epoch from clock_timestamp() - seen_at)) >= ?",
-                silence.toMillis());
+    /// Removes a node that the operator has declared gone. A time in the future stems from a clock that was ahead.
+    ///
+    /// @throws IllegalArgumentException the node is unknown or may be running; queries would silently lack its rows
+    public void forget(NodeId node) throws IOException {
+        long silence = LedgerNodeProgressTable.SILENCE.toSeconds();
+        String delete = """
+                delete from openwit_lake_peers
+                where node = ? and abs(extract(epoch from clock_timestamp() - seen_at)) >= ?""";
+        if (ledger.update(delete, node.toString(), silence) == 0) {
+            throw new IllegalArgumentException(all().stream().anyMatch(peer -> peer.node.equals(node))
+                    ? node + " was running within the last " + silence + " seconds: stop it, and try again"
+                    : "the lake knows no storage node " + node);
+        }
     }
 
     /// In the order of their names.
