@@ -31,6 +31,7 @@ import io.openwit.storage.parquet.ParquetFooter;
 import io.openwit.storage.sql.ForeignFileRowRemover;
 import io.openwit.testing.Effort;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,8 +55,10 @@ import org.apache.iceberg.DataFile;
 import org.apache.iceberg.DeleteFile;
 import org.apache.iceberg.FileFormat;
 import org.apache.iceberg.FileMetadata;
+import org.apache.iceberg.ManifestFiles;
 import org.apache.iceberg.Table;
 import org.apache.iceberg.exceptions.CommitFailedException;
+import org.apache.iceberg.inmemory.InMemoryOutputFile;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -412,6 +415,55 @@ class LakeErasureTest {
         assertThatThrownBy(() -> first.finish(first.order(3))).isInstanceOf(OutdatedLedgerException.class);
         assertThatThrownBy(() -> first.finish(first.resume())).isInstanceOf(OutdatedLedgerException.class);
         assertThat(dataWithTenant()).hasSize(1);
+    }
+
+    /// The live file then looks like an orphan with erased rows, although it has the neighbour's rows too.
+    @Test
+    void manifestThatHasLostAnEntryStopsTheErasureUntilItIsPutBack() throws Exception {
+        Table table = table();
+        Path manifest = Path.of(URI.create(table.currentSnapshot().allManifests(table.io()).getFirst().path()));
+        byte[] sound = Files.readAllBytes(manifest);
+        // Like the manifests of other engines, this one has no checksum.
+        InMemoryOutputFile empty = new InMemoryOutputFile("empty.avro");
+        ManifestFiles.write(2, table.spec(), empty, table.currentSnapshot().snapshotId()).close();
+        Files.write(manifest, empty.toByteArray());
+        Eraser.Work work = first.order(3);
+
+        Throwable failure = catchThrowable(() -> first.finish(work));
+
+        assertThat(filesWith(NEIGHBOUR, "warehouse/openwit/logs/data")).hasSize(1);
+        assertThat(failure).hasMessageContaining("has 0 files, but its list counts 1");
+
+        Files.write(manifest, sound);
+        first.finish(work);
+        assertThat(filesWith(GONE, "warehouse")).isEmpty();
+        assertThat(first.batches()).containsExactly(2);
+    }
+
+    @Test
+    void wrongLocationOfTheTableIsNotTakenForAnErasedTenant() throws Exception {
+        table().newDelete().deleteFile(lake.files(Signal.LOGS).getFirst()).commit();
+        table().updateLocation().setLocation(table().location() + "x").commit();
+
+        assertThatThrownBy(() -> first.finish(first.order(3))).hasMessageContaining("has the location");
+    }
+
+    @Test
+    void missingFileStopsTheErasureBeforeItsFirstCommitUntilItHasLeftTheTable() throws Exception {
+        DataFile erased = lake.files(Signal.LOGS).getFirst();
+        first.stage("n1", 4, "other").publish();
+        lake.commit();
+        DataFile lost = lake.files(Signal.LOGS).stream().filter(file -> !file.location().equals(erased.location()))
+                .findFirst().orElseThrow();
+        Files.delete(pathOf(lost));
+        Eraser.Work work = first.order(4);
+
+        assertThatThrownBy(() -> first.finish(work)).hasMessageContaining(lost.location() + ", which does not exist");
+        assertThat(table().snapshots()).hasSize(2);
+
+        table().newDelete().deleteFile(lost).commit();
+        first.finish(work);
+        assertThat(first.batches()).containsExactly(2);
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.openwit.storage.lake.LakeTable;
 import io.openwit.storage.lake.LakeTables;
 import io.openwit.storage.lake.ledger.LakeFile;
 import io.openwit.storage.lake.ledger.LakePartition;
+import io.openwit.storage.lake.maintenance.LakeMetadataCheck;
 import io.openwit.storage.lake.scan.LakeFileDownload;
 import io.openwit.storage.parquet.LakeFileRowRemover;
 import io.openwit.storage.parquet.LakeFileRowRemover.Choice;
@@ -106,6 +107,11 @@ public final class LakeDataFileRewriter {
             isBehind = committer.commit(signal);
         }
         return lake.tables().load(signal);
+    }
+
+    /// See [LakeMetadataCheck#run].
+    void checkMetadata(LakeTable table) throws IOException {
+        LakeMetadataCheck.run(lake, store, random, table);
     }
 
     /// Takes files from the head of a queue, and replaces those that have chosen rows in one commit.

@@ -29,6 +29,8 @@ record LakeErasurePurge(LakeDataFileRewriter rewriter, Signal signal, DiskUrlSet
         OtherInstallationCheck.check(rewriter.lake);
         LakeTable table = rewriter.current(signal);
         Table iceberg = table.iceberg();
+        // Damage can make a live file look like an orphan, and that file has the rows of other tenants too.
+        rewriter.checkMetadata(table);
         checkNotHeld(table);
         rewriter.lake.ledger().prune(signal, table.mark(), Duration.ZERO);
         dropDeletedEntries(iceberg);

@@ -79,6 +79,9 @@ final class LakeTableErasure {
     private Step step = Step.PLAN;
     private long plannedSnapshot;
 
+    /// Whether the metadata has passed its check. The check precedes the first commit, which would copy the damage.
+    private boolean isChecked;
+
     /// Whether the objects have been searched since the table last had erased rows.
     private boolean isSearched;
 
@@ -143,6 +146,10 @@ final class LakeTableErasure {
 
     private Step plan() throws IOException {
         LakeTable table = rewriter.current(signal);
+        if (!isChecked) {
+            rewriter.checkMetadata(table);
+            isChecked = true;
+        }
         planned.clear();
         listed.clear();
         hasMore = false;

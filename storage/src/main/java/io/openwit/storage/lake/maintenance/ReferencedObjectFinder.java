@@ -54,8 +54,16 @@ final class ReferencedObjectFinder {
             check.check(metadata.metadataFileLocation(), location);
             visitor.accept(location);
         }
+        visitSnapshots(context, table, metadata.snapshots(), visitor, check);
+    }
+
+    /// The part of [#visit] that reads these snapshots.
+    static void visitSnapshots(
+            LakeMaintenanceContext context, Table table, List<Snapshot> snapshots, Consumer<String> visitor,
+            Check check)
+            throws IOException {
         Set<String> visited = new HashSet<>();
-        for (Snapshot snapshot : metadata.snapshots()) {
+        for (Snapshot snapshot : snapshots) {
             context.checkGoingOn();
             visitor.accept(snapshot.manifestListLocation());
             Set<String> ofSnapshot = new HashSet<>();

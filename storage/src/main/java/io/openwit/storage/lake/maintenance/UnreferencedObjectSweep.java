@@ -96,11 +96,16 @@ final class UnreferencedObjectSweep {
     ///
     /// @throws IOException the references cannot be trusted
     void checkReferences() throws IOException {
+        checkReferences(check -> ReferencedObjectFinder.visit(context, signal, this::keep, check));
+    }
+
+    /// @throws IOException the table's location or these references cannot be trusted
+    void checkReferences(MissingFileCheck.References references) throws IOException {
         ObjectUrl expected = context.lake().config().directoryOf(signal);
         if (!directory.equals(expected)) {
             throw refusal("the table's metadata has the location " + directory + " instead of " + expected);
         }
-        missingFiles.run(check -> ReferencedObjectFinder.visit(context, signal, this::keep, check));
+        missingFiles.run(references);
     }
 
     private void flush() throws IOException {
