@@ -30,7 +30,7 @@ public final class SpanColumns extends OpenBatchColumns {
             "0 not given, 1 internal, 2 server, 3 client, 4 producer, 5 consumer.");
     public final LongColumn startTime = add(
             "start_time", LongColumn.times(),
-            "When the span began.");
+            "When the span began; the time of arrival if the span has neither a start nor an end.");
     public final LongColumn endTime = add(
             "end_time", LongColumn.times(),
             "When the span ended.");

@@ -7,7 +7,7 @@ import io.openwit.model.TenantId;
 ///
 /// @param nanos since 1970
 /// @param firstNanos the same, or the arrival of the request from which a dead letter stems. It becomes the
-///     `observed_time` of log records without one
+///     `observed_time` of log records without one, and the `start_time` of spans without times
 /// @param jumpNanos as [io.openwit.model.Clocks#jumpNanos]. A time is accepted if it is in range by the clock
 ///     before or after the jump
 /// @param checksTimes whether the times of rows are checked by their distance from the arrival

@@ -13,6 +13,8 @@ public enum CorrectionReason {
     PARENT_ID("an invalid parent id was cleared"),
     /// The `observed_time` of a log record was 0. It is stored as the time of arrival.
     OBSERVED_TIME("a log record without an observed time got the time of its arrival"),
+    /// Both times of a span were 0. Its start is stored as the time of arrival.
+    START_TIME("a span without times got the time of its arrival as its start"),
     /// A span ends before it starts. It is stored as received.
     END_BEFORE_START("a span ends before it starts, and is stored as sent"),
     /// A time is too far from the time of arrival, or after the year 2262. It is stored as null. Another time, or the

@@ -197,10 +197,14 @@ final class OtlpSpanReader extends OtlpRowReader {
         row.check.message(OtlpMessageSchemas.SPAN, message, 0);
     }
 
-    /// @return when the span happened; 0 if it has no time
+    /// @return when the span happened; its arrival if it has no time
     private long checkTimes(int i) {
         long itsStart = start[i];
         long itsEnd = finish[i];
+        if ((itsStart | itsEnd) == 0) {
+            row.correct(CorrectionReason.START_TIME);
+            return row.arrivalNanos;
+        }
         if (row.isOutOfRange(itsStart) || row.isOutOfRange(itsEnd)) {
             itsStart = row.inRange(itsStart);
             itsEnd = row.inRange(itsEnd);
@@ -265,6 +269,10 @@ final class OtlpSpanReader extends OtlpRowReader {
         }
         out.kind.append(kind, 0, all, count);
         keepTimes(start, finish, count);
+        // Retention cannot delete a batch without any time. The end stays null, so that no duration is invented.
+        for (int i = 0; i < count; i++) {
+            start[i] = (start[i] | finish[i]) == 0 ? row.arrivalNanos : start[i];
+        }
         out.startTime.appendTimes(start, 0, count);
         out.endTime.appendTimes(finish, 0, count);
         out.statusCode.append(statusCode, 0, statuses & all, count);

@@ -447,7 +447,7 @@ final class RowBlockCollector {
         }
     }
 
-    /// A log without a time of its own has that of its arrival, which identifies nothing.
+    /// A log or span without a time of its own has that of its arrival, which identifies nothing.
     private void noteRejected(long message, long time, String detail) {
         long own = time == row.arrivalNanos ? 0 : row.inRange(time);
         row.leftOutTimes.see(own, 0);

@@ -230,6 +230,9 @@ public final class CanonicalOtlp {
                 clearUnless(isId(span.getParentSpanId(), 8), span, "parent_span_id");
                 clearUnless(inRange(span.getStartTimeUnixNano()), span, "start_time_unix_nano");
                 clearUnless(inRange(span.getEndTimeUnixNano()), span, "end_time_unix_nano");
+                if (span.getStartTimeUnixNano() == 0 && span.getEndTimeUnixNano() == 0) {
+                    span.setStartTimeUnixNano(Reading.ARRIVAL);
+                }
             }
             case Span.Event.Builder event ->
                 clearUnless(event.getTimeUnixNano() >= 0, event, "time_unix_nano");

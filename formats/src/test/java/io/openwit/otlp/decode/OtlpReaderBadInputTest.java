@@ -186,6 +186,16 @@ class OtlpReaderBadInputTest {
         assertThat(reading.row()).containsEntry("end_time", TIME - 1);
     }
 
+    /// Storage dates a batch by its rows, and retention never deletes a batch without a date.
+    @Test
+    void aSpanWithoutTimesStartsAtItsArrivalAndHasNoEnd() throws Exception {
+        Reading reading = new Reading(Signal.TRACES)
+                .read(traces(span().clearStartTimeUnixNano().clearEndTimeUnixNano().build()));
+
+        assertThat(reading.row()).containsEntry("start_time", Reading.ARRIVAL).containsEntry("end_time", null);
+        assertThat(reading.result.corrected(CorrectionReason.START_TIME)).isEqualTo(1);
+    }
+
     private static NumberDataPoint.Builder point() {
         return NumberDataPoint.newBuilder().setTimeUnixNano(TIME).setAsInt(1);
     }

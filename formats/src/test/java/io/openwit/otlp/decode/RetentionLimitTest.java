@@ -88,7 +88,7 @@ class RetentionLimitTest {
             assertThat(read(signal, absurd, 0).result.rejected(RejectReason.TIME_OUT_OF_RANGE)).isEqualTo(1);
         }
         assertThat(read(signal, 0, OLD).result.rejected(RejectReason.OLDER_THAN_RETENTION)).isEqualTo(1);
-        assertThat(read(signal, 0, 0).result.rows()).as("a row without a time has no age").isEqualTo(1);
+        assertThat(read(signal, 0, 0).result.rows()).as("a row without a time is as old as its arrival").isEqualTo(1);
     }
 
     @Test
