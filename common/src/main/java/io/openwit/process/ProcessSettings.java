@@ -67,7 +67,8 @@ public final class ProcessSettings {
     public static final ConfigKey<Integer> SHUTDOWN_STALL_MS = OPERATION.key(
             "shutdown.stall_ms", integer(0, 3_600_000), 3_000,
             "a stopping node gives up on storage, an output, Postgres or an ingest node that makes no progress for this"
-                    + " many milliseconds; the next start continues from the WAL");
+                    + " many milliseconds, but still awaits the answers to OTLP requests in flight; the next start"
+                    + " continues from the WAL");
 
     /// `observability.log_format`.
     public enum LogFormat {

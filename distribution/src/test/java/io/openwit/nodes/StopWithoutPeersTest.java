@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.net.CutProxy;
+import io.openwit.output.otlp.FakeBackend;
+import io.openwit.output.otlp.FakeBackend.Answer;
+import io.openwit.output.otlp.OtlpBackendConfig.Protocol;
 import io.openwit.postgres.SharedPostgres;
 import io.openwit.testing.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -18,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A stop does not wait for a peer that hangs. Its timeout is an hour here, so only giving up can end it.
+/// A request to an OTLP backend is awaited within its own timeout.
 @Timeout(300)
 @Tag(Effort.SLOW)
 class StopWithoutPeersTest {
@@ -38,7 +44,8 @@ class StopWithoutPeersTest {
             Map<String, String> settings = settings("n1");
             settings.put("metastore.postgres.connection_string", port.replaceFirst("" + toPostgres.port()));
             settings.put("handoff.flight.endpoint", "grpc://127.0.0.1:" + toStorage.port());
-            settings.put("outputs", "[{name: a, otlp: {endpoint: 'http://127.0.0.1:" + toOutput.port() + "'}}]");
+            settings.put("outputs",
+                    "[{name: a, otlp: {endpoint: 'http://127.0.0.1:" + toOutput.port() + "', timeout: 5s}}]");
             try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
                 node.awaitDoneInPostgres("handoff", LIMIT);
                 toStorage.hold();
@@ -56,6 +63,31 @@ class StopWithoutPeersTest {
                 node.startAgain();
                 node.awaitDone("handoff", LIMIT);
                 assertThat(Sql.of(storage).number("select count(*) from logs")).isEqualTo(10);
+            }
+        }
+    }
+
+    @Test
+    void aSlowBackendGetsItsRequestOnceAndOneThatRefusesConnectionsIsNotAwaited() throws Exception {
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        try (FakeBackend slow = FakeBackend.of(Protocol.HTTP)) {
+            FakeBackend dead = FakeBackend.of(Protocol.HTTP);
+            slow.answerWith(_ -> Answer.later(answer));
+            Map<String, String> settings = settings("n1");
+            settings.putAll(Map.of("handoff.enabled", "false", "metastore.postgres.connection_string",
+                    SharedPostgres.newDatabase(), "outputs", "[{name: a, otlp: {endpoint: '" + slow.url()
+                            + "', timeout: 1h}}, {name: b, otlp: {endpoint: '" + dead.url() + "', timeout: 1h}}]"));
+            try (NodeInJvm node = NodeInJvm.start(directory, "standalone", settings)) {
+                dead.close();
+                Otlp.post(node, "logs", Otlp.logs("shop", 0, 10));
+                await().atMost(LIMIT).until(() -> slow.requests().size() == 1);
+                var _ = answer.completeOnTimeout(Answer.ok(), 8, TimeUnit.SECONDS);
+
+                node.stop();
+
+                node.startAgain();
+                node.awaitDone("output:a", LIMIT);
+                assertThat(slow.requests()).hasSize(1);
             }
         }
     }

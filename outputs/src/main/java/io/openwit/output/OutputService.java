@@ -40,6 +40,9 @@ public final class OutputService extends RecipientDeliveryService {
     private static final Duration KEEP_POOL_MEMORY = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
+    /// A backend that hangs leaves this much of a stop to the last uploads of the archive and the lake.
+    private static final Duration TIME_FOR_UPLOADS = Duration.ofSeconds(5);
+
     private final OutputList outputs;
     private final OtlpRequestPool requestPool;
     private final Supplier<OutputSource> configured;
@@ -191,6 +194,8 @@ public final class OutputService extends RecipientDeliveryService {
     @Override
     public void beginStop() {
         watch.stop();
+        Duration forAnswers = wiring.shutdownDeadline().timeToFlush().minus(TIME_FOR_UPLOADS);
+        allHandoffs().forEach(handoff -> handoff.beginStop(forAnswers));
     }
 
     @Override

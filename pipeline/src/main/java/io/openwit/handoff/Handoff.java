@@ -248,6 +248,11 @@ public final class Handoff implements Stepper, AutoCloseable {
         }
     }
 
+    /// As [HandoffProtocol#beginStop], for this long from now. Thread-safe.
+    public void beginStop(Duration forAnswers) {
+        protocol.beginStop(context.clocks.monotonicNanos() + forAnswers.toNanos());
+    }
+
     /// Closes the protocol. The next start sends the unanswered batches again.
     ///
     /// Call this when no thread steps any more.

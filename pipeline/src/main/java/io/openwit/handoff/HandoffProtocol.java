@@ -52,6 +52,10 @@ public interface HandoffProtocol extends AutoCloseable {
     /// Ends the delivery of a batch without an answer, for a gap or an erasure. No dead letter is being written then.
     void drop(BatchId batch);
 
+    /// Announces the stop of the node. If the recipient would store a batch twice, [#close] waits for its answers until
+    /// this time. Thread-safe.
+    default void beginStop(long untilNanos) {}
+
     /// Ends the connection. The next start sends the unanswered batches again.
     @Override
     void close();

@@ -306,8 +306,13 @@ public final class OtlpHandoff implements HandoffProtocol {
     }
 
     @Override
+    public void beginStop(long untilNanos) {
+        sender.beginStop(untilNanos);
+    }
+
+    @Override
     public void close() {
-        sender.close();
+        sender.close(clocks.monotonicNanos());
         writeProgress(clocks.monotonicNanos());
         progress.close();
     }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 /// a time, and so do a restore, a replay and a redrive of logs. If the requests of several queues hang, they can use up
 /// `max_in_flight_bytes`, and the other queues wait until the timeout.
 ///
-/// Times are those of the monotonic clock. Owned by one thread.
+/// Times are those of the monotonic clock. Owned by one thread, except for [#beginStop].
 ///
 /// Design note: the bytes of a failed request are not kept. They would take memory for the whole outage, and the WAL
 /// has the rows.
@@ -70,10 +70,10 @@ final class OtlpSender implements AutoCloseable {
     /// Queues without rows that are remembered, for their pauses and their rejections.
     private static final int MAX_IDLE_QUEUES = 1024;
 
-    /// [#close] waits so many times [#CLOSE_POLL_MILLIS] for answers, which spares the backend duplicates.
-    private static final int CLOSE_POLLS = 50;
+    /// Requests in flight at the end get at least this long for their replies, which spares the backend duplicates.
+    private static final long CLOSE_NANOS = 5_000_000_000L;
 
-    private static final long CLOSE_POLL_MILLIS = 100;
+    private static final long CLOSE_POLL_NANOS = 20_000_000L;
 
     private final OtlpBackendConfig endpoint;
     private final OtlpClient client;
@@ -110,6 +110,9 @@ final class OtlpSender implements AutoCloseable {
     private final Deadline nextProbe;
     private long lastNanos;
     private long tooOldNanos = Long.MIN_VALUE;
+
+    /// The time that [#beginStop] has set; null before that.
+    private volatile @Nullable Long stopNanos;
 
     /// Is told of each request, on the sender's thread.
     interface Observer {
@@ -237,7 +240,7 @@ final class OtlpSender implements AutoCloseable {
     }
 
     private long nanosUntilDue(OutputRowQueue queue, long now) {
-        if (!hasRoomFor(queue)) {
+        if (!hasRoomFor(queue) || stopNanos != null && queue.lastReplyNanos > nanosForReplies(now)) {
             return Long.MAX_VALUE;
         }
         if (!queue.isFailing()) {
@@ -345,6 +348,7 @@ final class OtlpSender implements AutoCloseable {
 
     private void finish(Request request, BackendRequestOutcome reply, long now) {
         request.queue.requestEnded(request.rows);
+        request.queue.lastReplyNanos = now - request.sentAtNanos;
         inFlight.removeIf(each -> each == request);
         inFlightBytes -= request.bytes;
         probes -= request.isProbe ? 1 : 0;
@@ -510,14 +514,34 @@ final class OtlpSender implements AutoCloseable {
         return inFlightBytes;
     }
 
-    /// Waits a few seconds for the replies that are missing, and then ends their requests.
+    // --- the end
+
+    /// Lets [#close(long)] wait for replies until this time. From here on, a queue starts no request if its last reply
+    /// has taken longer than the sender would wait. Thread-safe.
+    void beginStop(long untilNanos) {
+        stopNanos = untilNanos;
+    }
+
+    /// How long the sender waits for replies if its last step is at this time.
+    private long nanosForReplies(long now) {
+        Long until = stopNanos;
+        return until == null ? CLOSE_NANOS : Math.max(CLOSE_NANOS, until - now);
+    }
+
     @Override
     public void close() {
+        close(lastNanos);
+    }
+
+    /// Waits for the replies that are missing, and then ends their requests. The wait counts from the last step, so the
+    /// waits of several outputs do not add up.
+    void close(long now) {
         try {
-            for (int polls = 0; !inFlight.isEmpty() && polls < CLOSE_POLLS;) {
-                Ended next = ended.poll(CLOSE_POLL_MILLIS, TimeUnit.MILLISECONDS);
+            for (long left = nanosForReplies(lastNanos) - (now - lastNanos);
+                    !inFlight.isEmpty() && (left > 0 || hasPendingEvents());) {
+                Ended next = ended.poll(CLOSE_POLL_NANOS, TimeUnit.NANOSECONDS);
                 if (next == null) {
-                    polls++;
+                    left -= CLOSE_POLL_NANOS;
                 } else {
                     onRequestEnd(next, lastNanos);
                 }

@@ -53,6 +53,9 @@ final class OutputRowQueue {
     /// Single rows that the backend has rejected since it last took a request.
     int rejectedInARow;
 
+    /// How long the last request has waited for its reply.
+    long lastReplyNanos;
+
     /// The rows that the [OutputRateLimit] allows in one request.
     int rateLimitRows = Integer.MAX_VALUE;
 

@@ -593,6 +593,25 @@ class OtlpHandoffTest {
     }
 
     @Test
+    void aStoppingOutputStartsNoRequestWhoseReplyWouldComeTooLate() throws IOException {
+        output.start().handoff.beginStop(Duration.ofSeconds(15));
+        for (String row : List.of("a", "b")) {
+            output.append(row);
+            output.pass(1);
+            output.pass(6_000);
+            output.reply(output.open.getFirst(), TAKEN);
+        }
+
+        output.append("late");
+        output.answerAll(_ -> TAKEN);
+        output.append(Signal.TRACES, TenantId.DEFAULT, "quick");
+        output.pass(1_000);
+        output.answerAll(_ -> TAKEN);
+
+        assertThat(output.taken).containsExactly("a", "b", "quick");
+    }
+
+    @Test
     void aStopRecordsTheGapOfTheLastRejectedRequest() throws IOException {
         output.start().append("a");
         output.pass(1);
