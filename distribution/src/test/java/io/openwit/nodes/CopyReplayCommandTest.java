@@ -117,7 +117,8 @@ class CopyReplayCommandTest {
             String[] damage = {objects.get(1) + " is damaged", objects.get(3) + " is missing"};
 
             Ended toStorage = nodes.replay("n1");
-            Ended toOutput = nodes.replay("n1", "--output", "out", "--set", "outputs=" + outputs);
+            Ended toOutput = nodes.replay("n1", "--output", "out", "--set", "outputs=" + outputs,
+                    "--state", directory.resolve("replay.state").toString());
 
             assertThat(List.of(toStorage, toOutput)).allSatisfy(replay -> {
                 assertThat(replay.code()).as(replay.errors()).isEqualTo(1);
@@ -141,7 +142,8 @@ class CopyReplayCommandTest {
             nodes.deleteDisk("n1");
             backend.answerWith(_ -> Answer.partial(4, "too old"));
 
-            Ended replay = nodes.replay("n1", "--output", "out", "--set", "outputs=" + outputs);
+            Ended replay = nodes.replay("n1", "--output", "out", "--set", "outputs=" + outputs,
+                    "--state", directory.resolve("replay.state").toString());
 
             assertThat(replay.code()).as(replay.out()).isEqualTo(1);
             assertThat(replay.out()).contains("0 answered",

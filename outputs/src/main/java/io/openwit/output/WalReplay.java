@@ -33,8 +33,7 @@ import java.util.Set;
 /// counts bytes.
 ///
 /// A truncated end of a copied WAL is noticed only if the archive or Postgres had read further. A replay records
-/// nothing in the WAL or in Postgres, so a repeated replay sends an OTLP backend all its rows again, and
-/// `openwit batch` still shows the earlier state.
+/// nothing in the WAL or in Postgres, so `openwit batch` still shows the earlier state.
 public final class WalReplay implements BatchSource {
     private final WalVerifier wal;
 

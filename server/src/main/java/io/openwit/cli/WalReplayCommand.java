@@ -28,6 +28,7 @@ import io.openwit.wal.Wal;
 import io.openwit.wal.WalVerifier;
 import io.openwit.walcopy.LostNodeWalCopy;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -47,9 +48,8 @@ import picocli.CommandLine.Option;
         description = {
             "Sends a lost node's undelivered batches to storage, with their original ids, or to one output.",
             "DIR may be a copy that lacks files, and is never changed. Storage drops the batches that it already has,"
-                    + " so the command may be interrupted and repeated. An OTLP backend stores them again,"
-                    + " unless --state"
-                    + " is given. Exit code 1 if anything could not be delivered.",
+                    + " and a replay to an OTLP backend continues from its progress file, so the command may be"
+                    + " interrupted and repeated. Exit code 1 if anything could not be delivered.",
             "DIR may also be processing.wal.copy.url with the name of the node: s3://BUCKET/PATH/NODE or"
                     + " file:///PATH/NODE. That node may be running."
         })
@@ -76,8 +76,8 @@ final class WalReplayCommand extends WalCommand.Reading {
     private OutputResendOptions outputOptions = new OutputResendOptions();
 
     @Option(names = "--state", paramLabel = "FILE",
-            description = "A progress file, so that an interrupted replay can resume. Default: the next replay sends"
-                    + " all batches again.")
+            description = "The progress file, kept until the replay is complete. Default: replay-KEY.state in the"
+                    + " working directory for an OTLP backend, and none for a Flight server.")
     private @Nullable Path state;
 
     private final SystemClocks clocks = new SystemClocks();
@@ -92,7 +92,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         Map<NamedStorageEndpoint, ResendTarget> storage = storage();
         try (ObjectStore store = outputOptions.configuration.objects()) {
             LostNodeWalCopy copy = openCopy(store);
-            try (ResendCheckpoint before = answeredBefore(output, storage)) {
+            try (ResendCheckpoint before = answeredBefore(output, storage, ObjectUrl.parse(source).toString())) {
                 boolean isComplete = fromCopy(copy, output, storage, before);
                 if (before != null && isComplete) {
                     before.remove();
@@ -168,7 +168,7 @@ final class WalReplayCommand extends WalCommand.Reading {
         Set<String> withDeadLetters = nameDeadLetters(wal, recipients);
         boolean isComplete;
         if (output.isPresent()) {
-            isComplete = toOutput(wal, recipients, output.get()) && !withDeadLetters.contains(output.get().name());
+            isComplete = toOutput(wal, recipients, output.get(), withDeadLetters.contains(output.get().name()));
         } else if (recipients.hasOnlyOutputs()) {
             printLine(NO_HANDOFF);
             isComplete = undelivered.isEmpty() && withDeadLetters.isEmpty();
@@ -181,13 +181,14 @@ final class WalReplayCommand extends WalCommand.Reading {
                     throw CommandException.failed("--token-file cannot be used: " + FailureText.of(e), e);
                 }
             }
-            isComplete = fromDirectory(replay, output, storage) && !withDeadLetters.contains(STORAGE);
+            isComplete = fromDirectory(wal, replay, output, storage, false) && !withDeadLetters.contains(STORAGE);
         }
         nameOthers(output, output.isPresent() && recipients.isUndeliveredToStorage(), undelivered);
         return isComplete ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private boolean toOutput(WalVerifier wal, StoppedNodeBacklogs recipients, OutputConfig output)
+    private boolean toOutput(
+            WalVerifier wal, StoppedNodeBacklogs recipients, OutputConfig output, boolean hasDeadLetters)
             throws CommandException, IOException, InterruptedException {
         String name = output.name();
         requireAmong(recipients.outputs(), output);
@@ -205,20 +206,22 @@ final class WalReplayCommand extends WalCommand.Reading {
         warnOfRepeats(output);
         WalReplay replay = WalReplay.toOutput(
                 wal, recipients.position(name), progress, outputOptions.target(output, output.selection()));
-        boolean isComplete = fromDirectory(replay, Optional.of(output), Map.of());
         long gaps = recipients.gapsOf(name);
+        boolean lacksOtherRows = gaps > 0 || hasDeadLetters;
+        boolean isComplete = fromDirectory(wal, replay, Optional.of(output), Map.of(), lacksOtherRows);
         if (gaps > 0) {
             printError("not delivered: the output has skipped batches in " + CountText.count(gaps, "gap")
                     + ": send them with `openwit"
                     + " archive restore DATA_DIR --output " + name + " --config FILE --gaps`");
         }
-        return isComplete && gaps == 0;
+        return isComplete && !lacksOtherRows;
     }
 
-    private boolean fromDirectory(WalReplay replay, Optional<OutputConfig> output,
-            Map<NamedStorageEndpoint, ResendTarget> storage)
+    /// @param lacksOtherRows whether the command fails for rows outside the WAL, and so may be repeated
+    private boolean fromDirectory(WalVerifier wal, WalReplay replay, Optional<OutputConfig> output,
+            Map<NamedStorageEndpoint, ResendTarget> storage, boolean lacksOtherRows)
             throws CommandException, IOException, InterruptedException {
-        try (ResendCheckpoint before = answeredBefore(output, storage);
+        try (ResendCheckpoint before = answeredBefore(output, storage, wal.directory().toRealPath().toString());
                 ProgressBar bar = openBar("replaying", Unit.BYTES)) {
             bar.expect(replay::backlogBytes);
             ResendProgressPrinter report =
@@ -226,7 +229,8 @@ final class WalReplayCommand extends WalCommand.Reading {
                             new SystemClocks());
             ResendProgress counts = send(replay, output, before, report);
             // An OTLP backend stores a duplicate, so the answers of an output stay until it has everything.
-            if (before != null && (output.isPresent() ? counts.complete() : counts.failures() == 0)) {
+            boolean isOver = output.isPresent() ? counts.complete() && !lacksOtherRows : counts.failures() == 0;
+            if (before != null && isOver) {
                 before.remove();
             }
             return counts.complete();
@@ -289,7 +293,7 @@ final class WalReplayCommand extends WalCommand.Reading {
     private void warnOfRepeats(OutputConfig output) {
         if (output.storesDuplicates()) {
             printLine("sending to output " + output.name() + " (" + output.address()
-                    + "), which stores the rows again if the replay is repeated or the node starts again");
+                    + "), which stores the rows again if a complete replay is repeated or the node starts again");
         }
     }
 
@@ -323,22 +327,33 @@ final class WalReplayCommand extends WalCommand.Reading {
         return targets;
     }
 
-    /// @return null without `--state`
+    /// @param from names the WAL, so that the replays of several nodes have files of their own
+    /// @return null without `--state` if the recipient drops the batches that it has
     private @Nullable ResendCheckpoint answeredBefore(Optional<OutputConfig> output,
-            Map<NamedStorageEndpoint, ResendTarget> storage)
+            Map<NamedStorageEndpoint, ResendTarget> storage, String from)
             throws CommandException {
-        if (state == null) {
+        if (state == null && output.filter(OutputConfig::storesDuplicates).isEmpty()) {
             return null;
         }
         String to = output.map(its -> "output " + its.keyOf(its.selection(), "replay"))
                 .orElseGet(() -> storage.keySet().stream().map(NamedStorageEndpoint::toString)
                         .collect(Collectors.joining(" ")));
         try {
-            ResendCheckpoint before = ResendCheckpoint.open(disk, state, to);
+            Path file = state != null ? state : usualState(output.orElseThrow(), from);
+            ResendCheckpoint before = ResendCheckpoint.open(disk, file, to);
             ResendProgressPrinter.printResumed(before, out());
             return before;
         } catch (IOException e) {
             throw CommandException.failed("--state: " + FailureText.of(e), e);
         }
+    }
+
+    private Path usualState(OutputConfig output, String from) throws CommandException, IOException {
+        Path here = Path.of("").toRealPath();
+        if (!Files.isWritable(here) || !source.contains("://") && here.startsWith(directory().toRealPath())) {
+            throw CommandException.usage("a replay to output " + output.name() + " needs a progress file: give --state"
+                    + " FILE, or run it from a writable directory outside " + source);
+        }
+        return here.resolve("replay-" + output.keyOf(output.selection(), from) + ".state");
     }
 }

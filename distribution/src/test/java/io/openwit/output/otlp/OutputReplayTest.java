@@ -2,10 +2,12 @@ package io.openwit.output.otlp;
 
 import static io.openwit.output.otlp.SteppedOutput.TAKEN;
 import static io.openwit.output.otlp.SteppedOutput.UNAVAILABLE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.opentelemetry.proto.trace.v1.Span;
+import io.openwit.cli.Main;
 import io.openwit.disk.FileSystemDisk;
 import io.openwit.handoff.FakeStorage;
 import io.openwit.handoff.WalRange;
@@ -116,6 +118,57 @@ class OutputReplayTest {
     }
 
     @Test
+    void aRepeatedReplayContinuesFromAFileInTheWorkingDirectory() throws Exception {
+        output.start().append("good");
+        output.append("bad");
+        copy();
+        Map<Path, String> before = contents();
+        backend.answerWith(request -> request.bodies().contains("<bad>") ? Answer.invalid("bad row") : Answer.ok());
+
+        replay(1);
+        backend.answerWith(_ -> Answer.ok());
+        Ended second = replay(0);
+
+        assertThat(backend.takenBodies()).containsExactly("<good>", "<bad>");
+        assertThat(second.out()).contains("continuing: 1 batch", Path.of("replay-").toAbsolutePath().toString());
+        assertThat(Path.of(second.out().replaceFirst("(?s).*answered before \\((.*?\\.state).*", "$1")))
+                .doesNotExist();
+        assertThat(contents()).isEqualTo(before);
+    }
+
+    @Test
+    void aReplayPutsNoProgressFileIntoTheDirectoryThatItReads() throws Exception {
+        output.start().append("a");
+        copy();
+        Map<Path, String> before = contents();
+
+        Process replay = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
+                System.getProperty("java.class.path"), Main.class.getName(), "wal", "replay", ".", "--output", "out",
+                "--set", "outputs=[{name: out, " + entry + "}]")
+                .directory(copy.toFile()).redirectErrorStream(true).start();
+
+        assertThat(new String(replay.getInputStream().readAllBytes(), UTF_8)).contains("give --state FILE");
+        assertThat(replay.waitFor()).isEqualTo(2);
+        assertThat(backend.requests()).isEmpty();
+        assertThat(contents()).isEqualTo(before);
+    }
+
+    @Test
+    void aReplayThatFailsOnlyForDeadLettersKeepsItsProgress() throws Exception {
+        output.start().append("a");
+        copy();
+        OutputDirectory files = OutputDirectory.of(new FileSystemDisk(), copy, "out");
+        Files.createFile(Files.createDirectories(files.letters()).resolve("letter.arrows"));
+        String state = dir.resolve("replay.state").toString();
+
+        replay(1, "--state", state);
+        replay(1, "--state", state);
+
+        assertThat(backend.takenBodies()).containsExactly("<a>");
+    }
+
+    @Test
     void eachReplayNamesTheOthersThatAreOwed() throws Exception {
         output.start().append("a");
         output.wal.wal().followers().begin("handoff", WalPosition.BEGINNING);
@@ -159,7 +212,8 @@ class OutputReplayTest {
         OutputGap.leave(files, output.wal.wal().start(), List.of(new WalRange(0, output.wal.endBytes())));
         Files.createFile(Files.createDirectories(files.letters()).resolve("letter.arrows"));
 
-        assertThat(replay(1).errors()).contains("in 1 gap:", "1 batch that the output has rejected");
+        assertThat(replay(1, "--state", dir.resolve("replay.state").toString()).errors())
+                .contains("in 1 gap:", "1 batch that the output has rejected");
     }
 
     @Test
