@@ -10,6 +10,8 @@ import java.util.Arrays;
 /// A sampler keeps a span if its randomness, a number of 56 bits, is at least the threshold. So `th:c` says that the
 /// span stands for 4. The randomness is `rv`, or else the end of the trace id. No method creates an object.
 ///
+/// OpenWit's own member, as in `openwit=th:c`, has the threshold that the hash of the trace id has passed.
+///
 /// Source: OpenTelemetry specification, "TraceState: Probability Sampling" and "TraceState Handling"; W3C Trace
 /// Context, "tracestate Header".
 public final class SamplingThreshold {
@@ -24,6 +26,7 @@ public final class SamplingThreshold {
     private static final int MAX_VALUE_BYTES = 256;
 
     private static final byte[] OT = "ot=".getBytes(US_ASCII);
+    private static final byte[] OWN = "openwit=".getBytes(US_ASCII);
     private static final byte[] TH = "th:".getBytes(US_ASCII);
     private static final byte[] RV = "rv:".getBytes(US_ASCII);
 
@@ -31,12 +34,17 @@ public final class SamplingThreshold {
 
     /// The threshold in the tracestate from `from` to before `end`, or [#NONE].
     public static long of(byte[] state, int from, int end) {
-        return valueOf(TH, 1, state, from, end);
+        return valueOf(OT, TH, 1, state, from, end);
     }
 
     /// The explicit randomness in a tracestate, or [#NONE].
     public static long randomnessOf(byte[] state, int from, int end) {
-        return valueOf(RV, DIGITS, state, from, end);
+        return valueOf(OT, RV, DIGITS, state, from, end);
+    }
+
+    /// The threshold in OpenWit's own member, or [#NONE].
+    public static long ofHash(byte[] state, int from, int end) {
+        return valueOf(OWN, TH, 1, state, from, end);
     }
 
     /// How many spans one span with this threshold stands for; 1 for [#NONE].
@@ -49,7 +57,8 @@ public final class SamplingThreshold {
     /// it gets no threshold, because the former one is false.
     ///
     /// @param randomness replaces `rv`, unless it is [#NONE]
-    public static void write(byte[] state, int from, int end, long threshold, long randomness, Bytes out) {
+    /// @param ofHash replaces OpenWit's own member, unless it is [#NONE]
+    public static void write(byte[] state, int from, int end, long threshold, long randomness, long ofHash, Bytes out) {
         out.put(OT, 0, OT.length);
         int value = out.size();
         int ot = find(OT, ',', state, from, end);
@@ -68,23 +77,33 @@ public final class SamplingThreshold {
             put(RV, randomness, DIGITS, out);
             out.put((byte) ';');
         }
-        put(TH, threshold, Math.max(1, DIGITS - Long.numberOfTrailingZeros(threshold) / 4), out);
+        putThreshold(threshold, out);
         if (out.size() - value > MAX_VALUE_BYTES) {
             out.truncate(others - 1);
         }
-        writeOtherMembers(state, from, end, out);
+        if (ofHash != NONE) {
+            out.put((byte) ',');
+            out.put(OWN, 0, OWN.length);
+            putThreshold(ofHash, out);
+        }
+        writeOtherMembers(state, from, end, ofHash != NONE, out);
     }
 
-    private static void writeOtherMembers(byte[] state, int from, int end, Bytes out) {
-        for (int at = from, members = 1; at < end && members < MAX_MEMBERS; at = next(',', state, at, end) + 1) {
+    private static void writeOtherMembers(byte[] state, int from, int end, boolean hasOwn, Bytes out) {
+        int members = hasOwn ? 2 : 1;
+        for (int at = from; at < end && members < MAX_MEMBERS; at = next(',', state, at, end) + 1) {
             int first = afterBlanks(state, at, end);
             int length = endOfItem(',', state, first, end) - first;
-            if (length > 0 && !begins(OT, state, first, end)) {
+            if (length > 0 && !begins(OT, state, first, end) && !(hasOwn && begins(OWN, state, first, end))) {
                 out.put((byte) ',');
                 out.put(state, first, length);
                 members++;
             }
         }
+    }
+
+    private static void putThreshold(long threshold, Bytes out) {
+        put(TH, threshold, Math.max(1, DIGITS - Long.numberOfTrailingZeros(threshold) / 4), out);
     }
 
     private static void put(byte[] key, long value, int digits, Bytes out) {
@@ -94,12 +113,12 @@ public final class SamplingThreshold {
         }
     }
 
-    /// The hex digits of a sub-key of `ot`, extended with trailing zeros.
-    private static long valueOf(byte[] key, int minDigits, byte[] state, int from, int end) {
-        int ot = find(OT, ',', state, from, end);
-        int otEnd = ot < 0 ? ot : endOfItem(',', state, ot, end);
-        int first = find(key, ';', state, ot, otEnd);
-        int digits = first < 0 ? 0 : next(';', state, first, otEnd) - first;
+    /// The hex digits of a sub-key of a member, extended with trailing zeros.
+    private static long valueOf(byte[] member, byte[] key, int minDigits, byte[] state, int from, int end) {
+        int keys = find(member, ',', state, from, end);
+        int keysEnd = keys < 0 ? keys : endOfItem(',', state, keys, end);
+        int first = find(key, ';', state, keys, keysEnd);
+        int digits = first < 0 ? 0 : next(';', state, first, keysEnd) - first;
         if (digits < minDigits || digits > DIGITS) {
             return NONE;
         }

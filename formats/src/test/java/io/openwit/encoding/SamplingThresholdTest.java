@@ -88,6 +88,16 @@ class SamplingThresholdTest {
         }
     }
 
+    @Test
+    void theOwnMemberIsReplacedAndCountsAmongThe32() {
+        String state = "openwit=th:8" + ",a=b".repeat(31);
+        Bytes out = new Bytes(0);
+
+        SamplingThreshold.write(amongOthers(state), 1, end(state), 0xEL << 52, NONE, 0xCL << 52, out);
+
+        assertThat(new String(out.array(), 0, out.size(), UTF_8)).isEqualTo("ot=th:e,openwit=th:c" + ",a=b".repeat(30));
+    }
+
     /// Other texts stand around a tracestate in its column.
     private static byte[] amongOthers(String state) {
         return ("n" + state + "8;th:4").getBytes(UTF_8);
@@ -107,7 +117,7 @@ class SamplingThresholdTest {
 
     private static String written(String state, long threshold, long randomness) {
         Bytes out = new Bytes(0);
-        SamplingThreshold.write(amongOthers(state), 1, end(state), threshold, randomness, out);
+        SamplingThreshold.write(amongOthers(state), 1, end(state), threshold, randomness, NONE, out);
         return new String(out.array(), 0, out.size(), UTF_8);
     }
 }

@@ -22,6 +22,9 @@ import java.util.function.IntPredicate;
 /// and so all that it gets if both shares are equal. A change of `sample_by` chooses other traces, so traces in
 /// progress arrive incomplete.
 ///
+/// Nodes in a row compute the same hash, so together they send the smallest of their shares. A later node cannot choose
+/// by another hash, because a log record does not tell it that an earlier node has sampled.
+///
 /// Source: OpenTelemetry specification, "TraceState: Probability Sampling". T has all 56 bits, as in
 /// `ProbabilityToThreshold` of the Collector's `pkg/sampling`.
 ///
@@ -32,7 +35,7 @@ public record TraceSampler(double share, By by) implements RowCondition {
         /// The last 7 bytes of the trace id, which OpenTelemetry's consistent samplers use too.
         TRACE_ID,
 
-        /// A hash of the whole trace id, which is independent of what other samplers have chosen.
+        /// A hash of the whole trace id, which is independent of what an SDK or a Collector has chosen.
         HASH
     }
 
@@ -82,7 +85,8 @@ public record TraceSampler(double share, By by) implements RowCondition {
     /// Appends the tracestate with which a span leaves this sampler.
     ///
     /// If the earlier samplers have compared the same randomness, the greater threshold includes the other one.
-    /// Otherwise the two choices are independent, and their probabilities multiply.
+    /// Otherwise the two choices are independent, and their probabilities multiply. The threshold of the hash is noted
+    /// separately, so that a later node does not apply the same choice to the weight again.
     void writeTraceState(DecodedColumn ids, DecodedColumn states, int row, Bytes out) {
         byte[] state = states.bytes();
         int from = states.from(row);
@@ -91,11 +95,15 @@ public record TraceSampler(double share, By by) implements RowCondition {
         long explicit = SamplingThreshold.randomnessOf(state, from, end);
         long earlier = explicit == NONE ? lastBytes(ids, row) : explicit;
         if (earlier == randomness(ids, row)) {
-            SamplingThreshold.write(state, from, end, Math.max(arrived, threshold()), NONE, out);
+            SamplingThreshold.write(state, from, end, Math.max(arrived, threshold()), NONE, NONE, out);
         } else {
+            long passed = by == By.HASH ? Math.max(0, SamplingThreshold.ofHash(state, from, end)) : 0;
+            double kept = passed >= threshold() ? 1 : share * SamplingThreshold.adjustedCount(passed);
             // A later sampler drops a span whose randomness is below its threshold, so the two are scaled alike. The
             // specification does not allow a change of an explicit randomness.
-            SamplingThreshold.write(state, from, end, scaled(arrived), explicit == NONE ? scaled(earlier) : NONE, out);
+            SamplingThreshold.write(
+                    state, from, end, scaled(arrived, kept), explicit == NONE ? scaled(earlier, kept) : NONE,
+                    by == By.HASH ? Math.max(passed, threshold()) : NONE, out);
         }
     }
 
@@ -103,8 +111,8 @@ public record TraceSampler(double share, By by) implements RowCondition {
         return RANDOM_VALUES - Math.round(share * RANDOM_VALUES);
     }
 
-    /// The threshold that keeps this share of what another threshold keeps.
-    private long scaled(long threshold) {
+    /// The threshold that keeps a share of what another threshold keeps.
+    private static long scaled(long threshold, double share) {
         return RANDOM_VALUES - Math.max(1, Math.round(share * (RANDOM_VALUES - threshold)));
     }
 

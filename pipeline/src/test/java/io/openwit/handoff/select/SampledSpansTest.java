@@ -102,14 +102,42 @@ class SampledSpansTest {
                 .sum()).isCloseTo(weight, withinPercentage(10));
     }
 
+    /// An SDK has kept 8,000 traces, and each share is that of a node which forwards to the next one.
+    @ParameterizedTest
+    @CsvSource({
+        "'', 0.2 0.2, 1600, 8000", "'', 0.2 0.5, 1600, 8000", "'', 0.5 0.2, 1600, 8000",
+        "'', 0.4 0.8 0.2, 1600, 8000", "ot=th:c, 0.5 0.2, 1600, 32000",
+        "ot=th:c;rv:d0000000000000, 0.2 0.2, 1600, 32000"
+    })
+    void nodesInARowSendTheSmallestShareWithTheWeightsThatArrived(String before, String shares, int sent, double weight)
+            throws Exception {
+        Random random = new Random(76);
+        Span[] spans = IntStream.range(0, 8_000)
+                .mapToObj(_ -> spanOf(random.nextLong(), random.nextLong(3 * RANDOM_VALUES / 4, RANDOM_VALUES), before))
+                .toArray(Span[]::new);
+
+        for (String share : shares.split(" ", -1)) {
+            DecodedBatchRows rows = sent(new TraceSampler(Double.parseDouble(share)), spans);
+            DecodedColumn ids = rows.column("trace_id");
+            List<String> states = states(rows);
+            spans = IntStream.range(0, rows.rows()).mapToObj(row -> span().setTraceState(states.get(row))
+                    .setTraceId(ByteString.copyFrom(ids.bytes(), ids.from(row), 16)).build()).toArray(Span[]::new);
+        }
+
+        assertThat(spans.length).isCloseTo(sent, withinPercentage(10));
+        assertThat(Stream.of(spans).map(span -> span.getTraceState().getBytes(UTF_8))
+                .mapToDouble(state -> SamplingThreshold.adjustedCount(SamplingThreshold.of(state, 0, state.length)))
+                .sum()).isCloseTo(weight, withinPercentage(10));
+    }
+
     /// Otherwise the Collector's `probabilistic_sampler` takes the threshold for false, and drops the span.
     @Test
     void aHashGivesASpanARandomnessThatReachesItsThreshold() throws Exception {
         assertThat(states(sent(new TraceSampler(0.25, By.HASH), spanOf(1, 3, ""))))
-                .containsExactly("ot=rv:c0000000000000;th:c");
+                .containsExactly("ot=rv:c0000000000000;th:c,openwit=th:c");
         assertThat(states(sent(new TraceSampler(0.25, By.HASH), IntStream.range(1, 40)
                 .mapToObj(first -> spanOf(first, 0xC0_0000_0000_0000L, "ot=th:8")).toArray(Span[]::new))))
-                .containsOnly("ot=rv:f0000000000000;th:e");
+                .containsOnly("ot=rv:f0000000000000;th:e,openwit=th:c");
     }
 
     /// Nodes of different releases must choose the same traces.
