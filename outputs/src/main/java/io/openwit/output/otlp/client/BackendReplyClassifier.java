@@ -35,10 +35,17 @@ final class BackendReplyClassifier {
             + " it judges a request by its first series, and a request joins the series of several senders";
     private static final String FIREWALL = "a firewall may block the content of a row, so check its rules, or take the"
             + " batch out of the queue with `openwit deadletter set-aside`; otherwise " + ACCESS;
+    private static final String UNCOUNTED = " (no count was given, so 1 row is counted)";
 
     /// The words of Go with which a Collector says that its own backend has not answered, and so may have the rows.
     private static final Pattern STOPPED_WAITING =
             Pattern.compile("context (deadline exceeded|canceled)|Client.Timeout");
+
+    /// OTLP defines a `partial_success` without rejected rows as a warning, but some releases of Mimir give no count
+    /// for the points that they have dropped.
+    ///
+    /// Source: `handlePartialOTLPPush` and the package `globalerror` of Mimir.
+    private static final Pattern DROPPED_POINTS = Pattern.compile("\\(err-mimir-(sample|max-series)-");
 
     private final OtlpBackendConfig endpoint;
     private final BackendErrorSecretMasker masker;
@@ -165,8 +172,11 @@ final class BackendReplyClassifier {
     private BackendRequestOutcome taken(String status, BackendAnswerBody body) {
         Optional<BackendRequestOutcome.Taken> response = OtlpExportResponseParser.read(body.bytes());
         if (response.isPresent()) {
-            return new BackendRequestOutcome.Taken(response.get().rejectedRows(),
-                    masker.line(response.get().message()));
+            long rejected = response.get().rejectedRows();
+            String message = response.get().message();
+            return rejected == 0 && DROPPED_POINTS.matcher(message).find()
+                    ? new BackendRequestOutcome.Taken(1, masker.line(message) + UNCOUNTED)
+                    : new BackendRequestOutcome.Taken(rejected, masker.line(message));
         }
         if (BackendErrorKind.in(body.words()) == BackendErrorKind.REPLICA) {
             return failed(describeReply(status, body.words()), HA_TRACKER, true);

@@ -99,6 +99,20 @@ class OtlpClientsTest {
     }
 
     @Test
+    void aMessageWithoutACountIsAWarningUnlessItIsAnErrorOfMimirForPoints() {
+        backend.answerWith(request -> Answer.partial(0, request.bodies().getFirst()));
+
+        for (String warning : List.of("a value was truncated", "no labels (err-mimir-exemplar-labels-missing)")) {
+            assertThat(client.start(warning).join()).isEqualTo(new BackendRequestOutcome.Taken(0, warning));
+        }
+        for (String id : List.of("sample-out-of-order", "sample-timestamp-too-old", "max-series-per-user")) {
+            String error = "failed pushing to ingester (err-mimir-" + id + ")";
+            assertThat(client.start(error).join()).isEqualTo(
+                    new BackendRequestOutcome.Taken(1, error + " (no count was given, so 1 row is counted)"));
+        }
+    }
+
+    @Test
     void requestsInFlightGetTheirOwnReplies() {
         CompletableFuture<Void> allHaveArrived = new CompletableFuture<>();
         backend.answerWith(
