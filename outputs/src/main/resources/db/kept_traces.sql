@@ -17,7 +17,7 @@ create table if not exists openwit_kept_trace_nodes (
     primary key (output, node)
 );
 
--- KeptTraceTables gives each block its number. Only nodes up to version 0.11.0 use the sequence.
+-- KeptTraceTables gives each block its number. The sequence serves only a writer that gives none.
 create table if not exists openwit_kept_traces (
     output     text   not null,
     node       text   not null,
@@ -29,7 +29,7 @@ create table if not exists openwit_kept_traces (
     primary key (output, node, number)
 );
 
--- The columns that version 0.5.0 lacks. Its nodes go on writing rows with the defaults.
+-- An existing table may lack these columns. The defaults apply to its rows, and to a writer that omits the columns.
 alter table openwit_kept_trace_nodes
     add column if not exists conditions   text   not null default '',
     add column if not exists resume_nanos bigint not null default 9223372036854775807,

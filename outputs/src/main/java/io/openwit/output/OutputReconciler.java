@@ -185,7 +185,7 @@ public final class OutputReconciler {
         Duration wait = kept.map(KeptTraceSampler::waitTime).orElse(Duration.ZERO);
         boolean onlyDrops = kept.filter(own -> own.keeping().isEmpty()).isPresent();
         OutputWaitFile before = OutputWaitFile.read(output);
-        // A finder without the file comes from version 0.5.0.
+        // If the output has a finder but no wait file, it has waited for traces for an unknown time.
         boolean isShorter = wait.compareTo(before.waitTime()) < 0
                 || wait.isZero() && followers.positions().containsKey(output.finder());
         WalPosition unsampled =
