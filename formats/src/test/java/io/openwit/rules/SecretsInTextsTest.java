@@ -143,6 +143,7 @@ class SecretsInTextsTest {
                 C:\\Windows\\System32\\curl.exe -u a:«x»
                 curl -sNu a:«x» -Gsu a:«x» -pu a:«x»
                 time -p mysql -p«x»¶watch -d mysql -u root -p«x» shop¶strace -t curl -u a:«x»
+                ["time","-p","mysql","-p«x»"]¶['watch', '-d', 'mysql', '-u', 'root', '-p«x»']
                 strace -f curl -u a:«x»¶PROXY="" curl -u a:«x»
                 curl -4su a:«x»
                 curl -#u a:«x»
@@ -167,6 +168,7 @@ class SecretsInTextsTest {
                 curl https://h & ssh -p2222 h¶mysql shop & ssh -p2222 h
                 docker run --network mysql -p3306:3306 img¶docker run -v $PWD/a:/data/mysql -p3306:3306 img
                 docker run -h mysql -p3306:3306 img¶ssh -l mysql -p22 db
+                ["ssh","-l","mysql","-p22","db"]¶["docker","run","-h","mysql","-p","3306:3306","-p3307:3307"]
                 ["curl","-pedantic"]¶mysql -b a=b¶wget https://h/mysql -pq¶find /data/mysql -print
                 """);
     }

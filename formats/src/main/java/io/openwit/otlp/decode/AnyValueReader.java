@@ -279,7 +279,7 @@ final class AnyValueReader {
             }
             next = protobuf.after(element, ArrayTag.VALUES, value);
             boolean isPair = ++count == 2 && next == 0;
-            ofRest = ofRest == null ? null : row.secretMasker.ofRest(ofRest, before, previous);
+            ofRest = ofRest == null ? null : row.secretMasker.ofRest(ofRest, before, previous, element, next == 0);
             Verdict verdict = ofRest == null ? null : row.secretMasker.ofElement(ofRest, previous, isPair);
             before = previous;
             previous = render(element, depth + 1, text, verdict) == 's' ? content : 0;
@@ -361,7 +361,7 @@ final class AnyValueReader {
             push();
             if (owner != null && row.secretMasker.isNameKey(key)) {
                 open(content, depth + 1);
-                ofNames = ofNames.or(row.secretMasker.hintOfName(letter, content));
+                ofNames = ofNames.or(row.secretMasker.hintOfOpenEntry());
             }
         }
         // Keys may be equal after their replacements.

@@ -16,6 +16,8 @@ import io.openwit.rules.AttributeKeyRule;
 import io.openwit.rules.AttributeTypeConverter;
 import io.openwit.rules.Sha256TextHasher;
 import io.openwit.rules.redact.FieldNameRedactionHint;
+import io.openwit.rules.redact.SearchedText;
+import io.openwit.rules.redact.SecretNameAsValueDetector;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -169,8 +171,10 @@ final class AttributeColumnWriter {
         Arrays.fill(ofNames, 0, group.size, FieldNameRedactionHint.NONE);
         for (int name : group.keys.namesOfPair()) {
             int at = group.valuesAt(name);
+            SearchedText key = group.keys.text(name);
             for (int a = 0; a < group.size; a++) {
-                ofNames[a] = ofNames[a].or(row.secretMasker.hintOfName(table.letters[at + a], table.contents[at + a]));
+                ofNames[a] =
+                        ofNames[a].or(row.secretMasker.hintOfName(key, table.letters[at + a], table.contents[at + a]));
             }
         }
     }
@@ -192,13 +196,14 @@ final class AttributeColumnWriter {
         AttributeDropAndHashRules secrets = row.rules.secrets();
         Verdict ofKey = secrets.reachesIntoValues() ? secrets.inside(keyList.texts()[keyList.at(place)]) : null;
         boolean isOfPair = row.redactor.isOn() && keyList.isValueOfPair(keyList.at(place));
-        Verdict owner = ofKey != null && mayHaveSecrets(ofKey, isOfPair, target, at, count) ? ofKey : null;
+        SearchedText pairKey = isOfPair ? keyList.text(keyList.at(place)) : null;
+        Verdict owner = ofKey != null && mayHaveSecrets(ofKey, pairKey, target, at, count) ? ofKey : null;
         if (!isUsual
                 || owner != null
                 || group.isCut
                 || group.isMixed && !isOneKind(letters, at, count)
                 || changesText(letter, target)) {
-            storeMixed(at, entry, target, owner, isOfPair, count, map);
+            storeMixed(at, entry, target, owner, pairKey, count, map);
             return;
         }
         if (entry == AttributeKeyList.LEFT_OUT) {
@@ -230,11 +235,11 @@ final class AttributeColumnWriter {
     }
 
     /// Whether one of the values at a position may be a secret, or have one in it.
-    private boolean mayHaveSecrets(Verdict owner, boolean isOfPair, byte target, int at, int count) {
+    private boolean mayHaveSecrets(Verdict owner, @Nullable SearchedText pairKey, byte target, int at, int count) {
         for (int i = 0; i < count; i++) {
             byte letter = table.letters[at + i];
             long text = table.contents[at + i];
-            FieldNameRedactionHint hint = isOfPair ? owner.hint().or(ofNames[i]) : owner.hint();
+            FieldNameRedactionHint hint = takesHint(pairKey, i) ? owner.hint().or(ofNames[i]) : owner.hint();
             boolean mayHaveSecret = letter == 's'
                     ? row.mayHaveKeys(text) || row.redactor.finds(protobuf.bytes(), text, hint)
                             || (!isStoredAsString(letter, target) && row.isMaskedAlready(letter, text))
@@ -244,6 +249,11 @@ final class AttributeColumnWriter {
             }
         }
         return false;
+    }
+
+    /// Whether the name in the `i`th list of a group gives its hint to the value of a key.
+    private boolean takesHint(@Nullable SearchedText pairKey, int i) {
+        return pairKey != null && SecretNameAsValueDetector.appliesTo(pairKey, ofNames[i]);
     }
 
     private static boolean isStoredAsString(byte letter, byte target) {
@@ -332,9 +342,9 @@ final class AttributeColumnWriter {
     /// than received.
     ///
     /// @param owner as from [AttributeDropAndHashRules#inside]
-    /// @param isOfPair whether [#ofNames] apply to the values
-    private void storeMixed(
-            int at, int entry, byte target, @Nullable Verdict owner, boolean isOfPair, int count, MapColumn map) {
+    /// @param pairKey the key of the values, if [#ofNames] may apply to them
+    private void storeMixed(int at, int entry, byte target, @Nullable Verdict owner, @Nullable SearchedText pairKey,
+            int count, MapColumn map) {
         for (int i = 0; i < count; i++) {
             byte letter = table.letters[at + i];
             long content = table.contents[at + i];
@@ -344,7 +354,7 @@ final class AttributeColumnWriter {
             if (entry == AttributeKeyList.LEFT_OUT) {
                 continue;
             }
-            Verdict verdict = owner != null && isOfPair ? owner.or(ofNames[i]) : owner;
+            Verdict verdict = owner != null && takesHint(pairKey, i) ? owner.or(ofNames[i]) : owner;
             boolean isString = isStoredAsString(letter, target);
             // A mask is a string, whatever type the schema declares.
             boolean isMask = !isString && letter == 's' && (row.isMaskedAlready(letter, content)

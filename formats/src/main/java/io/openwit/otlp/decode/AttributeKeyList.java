@@ -222,8 +222,11 @@ final class AttributeKeyList {
         if (found == null) {
             boolean hasValue =
                     IntStream.range(0, keys.length).anyMatch(i -> SecretNameAsValueDetector.isValueKey(text(i)));
-            found = IntStream.range(0, hasValue ? keys.length : 0)
-                    .filter(i -> SecretNameAsValueDetector.isNameKey(text(i)))
+            boolean hasArguments =
+                    IntStream.range(0, keys.length).anyMatch(i -> SecretNameAsValueDetector.isArgumentsKey(text(i)));
+            found = IntStream.range(0, hasValue || hasArguments ? keys.length : 0)
+                    .filter(i -> (hasValue && SecretNameAsValueDetector.isNameKey(text(i)))
+                            || (hasArguments && SecretNameAsValueDetector.isProgramKey(text(i))))
                     .toArray();
             namesOfPair = found;
         }
@@ -231,10 +234,11 @@ final class AttributeKeyList {
     }
 
     boolean isValueOfPair(int i) {
-        return namesOfPair().length > 0 && SecretNameAsValueDetector.isValueKey(text(i));
+        return namesOfPair().length > 0
+                && (SecretNameAsValueDetector.isValueKey(text(i)) || SecretNameAsValueDetector.isArgumentsKey(text(i)));
     }
 
-    private SearchedText text(int i) {
+    SearchedText text(int i) {
         return new SearchedText(bytes, Slice.at(keys[i]), Slice.length(keys[i]));
     }
 

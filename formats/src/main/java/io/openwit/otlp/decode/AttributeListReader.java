@@ -265,7 +265,7 @@ final class AttributeListReader {
                         secrets.reachesIntoValues() ? secrets.inside(StoredKeyNames.text(protobuf.bytes(), key)) : null;
                 if (owner != null && row.secretMasker.isValueKey(key)) {
                     ofNames = ofNames == null ? hintOfNames(first, count) : ofNames;
-                    owner = owner.or(ofNames);
+                    owner = row.secretMasker.ofEntry(owner, key, ofNames);
                 }
                 content = values.rendered(letter, content, table.texts, owner);
             }

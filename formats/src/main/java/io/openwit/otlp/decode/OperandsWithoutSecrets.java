@@ -48,12 +48,15 @@ record OperandsWithoutSecrets(UndecodedOperands asSent, RequestReaderState row) 
 
     private OperandReader inList(OperandReader plain, String key, UndecodedOperands.AttributeList list) {
         UndecodedRow.Key wanted = new UndecodedRow.Key(key);
-        boolean isValueOfPair = SecretNameAsValueDetector.isValueKey(SearchedText.of(key));
+        SearchedText name = SearchedText.of(key);
+        boolean isValueOfPair =
+                SecretNameAsValueDetector.isValueKey(name) || SecretNameAsValueDetector.isArgumentsKey(name);
         return into -> {
             Verdict owner = row.rules.secrets().inside(key);
             long entry = owner == null ? 0 : row.sent.entry(list.fields().get(), list.tag().getAsInt(), wanted);
             if (owner != null && entry != 0) {
-                read(row.sent.content(entry, KeyValueTag.VALUE), isValueOfPair ? withNames(owner, list) : owner, into);
+                Verdict verdict = isValueOfPair ? withNames(owner, name, list) : owner;
+                read(row.sent.content(entry, KeyValueTag.VALUE), verdict, into);
             } else {
                 plain.read(into);
                 hide(owner, into);
@@ -62,13 +65,15 @@ record OperandsWithoutSecrets(UndecodedOperands asSent, RequestReaderState row) 
     }
 
     /// In `name=DB_PASSWORD, value=x`, another attribute tells that the value is a secret.
-    private Verdict withNames(Verdict owner, UndecodedOperands.AttributeList list) throws MalformedRequestException {
+    private Verdict withNames(Verdict owner, SearchedText key, UndecodedOperands.AttributeList list)
+            throws MalformedRequestException {
         Verdict verdict = owner;
         int tag = list.tag().getAsInt();
         long fields = list.fields().get();
         for (long entry = row.protobuf.first(tag, fields); entry != 0; entry = row.protobuf.after(entry, tag, fields)) {
             row.values.openEntry(entry, 1);
-            verdict = verdict.or(row.secretMasker.hintOfOpenEntry());
+            FieldNameRedactionHint hint = row.secretMasker.hintOfOpenEntry();
+            verdict = SecretNameAsValueDetector.appliesTo(key, hint) ? verdict.or(hint) : verdict;
         }
         return verdict;
     }

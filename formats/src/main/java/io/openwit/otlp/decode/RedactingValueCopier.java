@@ -109,7 +109,7 @@ final class RedactingValueCopier {
         for (long element = protobuf.first(ArrayTag.VALUES, array), next; element != 0; element = next) {
             next = protobuf.after(element, ArrayTag.VALUES, array);
             boolean isPair = ++count == 2 && next == 0;
-            ofRest = row.secretMasker.ofRest(ofRest, before, previous);
+            ofRest = row.secretMasker.ofRest(ofRest, before, previous, element, next == 0);
             Verdict verdict = row.secretMasker.ofElement(ofRest, previous, isPair);
             values.open(element, depth);
             before = previous;

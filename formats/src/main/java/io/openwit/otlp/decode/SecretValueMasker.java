@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.columnar.bytes.Bytes;
 import io.openwit.columnar.bytes.Slice;
+import io.openwit.encoding.MalformedRequestException;
+import io.openwit.encoding.OtlpTags.ValueTag;
 import io.openwit.rules.AttributeDropAndHashRules.Verdict;
 import io.openwit.rules.LineSearcher;
 import io.openwit.rules.Redactor;
@@ -105,28 +107,32 @@ final class SecretValueMasker {
                 : row.redactor.of(row.protobuf.bytes(), key, FieldNameRedactionHint.NONE, Redactor.MAX_TEXT_BYTES);
     }
 
+    /// Whether an entry with this key may give a hint to its neighbours.
     boolean isNameKey(long key) {
-        return row.redactor.isOn() && SecretNameAsValueDetector.isNameKey(text(key));
+        return row.redactor.isOn() && (SecretNameAsValueDetector.isNameKey(text(key))
+                || SecretNameAsValueDetector.isProgramKey(text(key)));
     }
 
+    /// Whether an entry with this key may take a hint from its neighbours.
     boolean isValueKey(long key) {
-        return row.redactor.isOn() && SecretNameAsValueDetector.isValueKey(text(key));
+        return row.redactor.isOn() && (SecretNameAsValueDetector.isValueKey(text(key))
+                || SecretNameAsValueDetector.isArgumentsKey(text(key)));
     }
 
-    /// The hint that the value of a name key gives to the value keys beside it.
-    FieldNameRedactionHint hintOfName(byte letter, long content) {
-        return letter == 's' ? SecretNameAsValueDetector.hintOfName(text(content)) : FieldNameRedactionHint.NONE;
+    /// The hint that an entry gives to the value keys beside it.
+    FieldNameRedactionHint hintOfName(SearchedText key, byte letter, long content) {
+        return letter == 's' ? SecretNameAsValueDetector.hintOfEntry(key, text(content)) : FieldNameRedactionHint.NONE;
     }
 
     /// As [#hintOfName], for any entry that [AnyValueReader#openEntry] has opened.
     FieldNameRedactionHint hintOfOpenEntry() {
-        return isNameKey(row.values.key) ? hintOfName(row.values.letter, row.values.content)
+        return row.redactor.isOn() ? hintOfName(text(row.values.key), row.values.letter, row.values.content)
                 : FieldNameRedactionHint.NONE;
     }
 
     /// The verdict on an entry, given the strongest [#hintOfName] among its neighbours.
     Verdict ofEntry(Verdict verdict, long key, FieldNameRedactionHint ofNames) {
-        return ofNames.namesSecret() && isValueKey(key) ? verdict.or(ofNames) : verdict;
+        return SecretNameAsValueDetector.appliesTo(text(key), ofNames) ? verdict.or(ofNames) : verdict;
     }
 
     /// The verdict on an element of an array.
@@ -143,10 +149,18 @@ final class SecretValueMasker {
                         : ofArray.or(SecretNameAsValueDetector.hintOfElement(text(previous), isPair));
     }
 
-    /// The verdict on all elements of an array that follow `before` and `previous`, which are as for [#ofElement].
-    Verdict ofRest(Verdict ofArray, long before, long previous) {
-        return previous == 0 || !row.redactor.isOn() ? ofArray
-                : ofArray.or(CommandSecretFinder.hintOfArguments(text(before), text(previous)));
+    /// The verdict on an element of an array and on all later ones.
+    ///
+    /// @param before with `previous`: the two elements before it, as for [#ofElement]
+    /// @param element its AnyValue
+    Verdict ofRest(Verdict ofArray, long before, long previous, long element, boolean isLast)
+            throws MalformedRequestException {
+        if (previous == 0 || !row.redactor.isOn()) {
+            return ofArray;
+        }
+        FieldNameRedactionHint hint = CommandSecretFinder.hintOfProgram(text(previous));
+        return hint == FieldNameRedactionHint.NONE || CommandSecretFinder.isValueBetween(text(before),
+                text(row.protobuf.first(ValueTag.STRING_VALUE, element)), isLast) ? ofArray : ofArray.or(hint);
     }
 
     private SearchedText text(long slice) {

@@ -13,8 +13,7 @@ import java.util.regex.Pattern;
 ///
 /// Source: the manual pages of curl, and of the clients of MySQL and MariaDB.
 ///
-/// The password stays in clear if its program stands directly after a long flag, or in an array after a letter that
-/// often takes a value, as in `["time","-p","mysql","-pX"]`.
+/// The password stays in clear if its program stands directly after a long flag, which may take the name as its value.
 public final class CommandSecretFinder {
     private static final Pattern PROGRAM = Pattern.compile("(?:curl|(?:mysql|mariadb)(?:[-_]?(?:admin|backup|binlog"
             + "|check|dump|import|pump|sh|show|slap|upgrade))?)(?:\\.exe)?(?![^\\s\\x00\"',])");
@@ -34,7 +33,7 @@ public final class CommandSecretFinder {
             Pattern.compile("(?i)cmd|command|exe|arg[sv]|entrypoint|msg|message|^a0=|^--rm\\b");
 
     /// An option that is no port, as those of `docker run -h mysql -p3306:3306` and `ssh -l mysql -p22` are.
-    private static final Pattern OWN_OPTION = Pattern.compile(" -(?!p ?\\d++[:\\s])");
+    private static final Pattern OWN_OPTION = Pattern.compile("[ \"',]++-(?!p[ \"',]*+\\d++(?:[:\\s]|[\"'],|, ))");
 
     private static final String BEFORE_WORD = OUTSIDE + WHITE_SPACE + QUOTES + SearchedText.COLOUR + "`=:;|&([";
     private static final String IN_PATH = "/\\:-_.~$(){}%";
@@ -43,12 +42,21 @@ public final class CommandSecretFinder {
 
     private CommandSecretFinder() {}
 
-    /// The hint for the elements of an array that follow these two.
-    public static FieldNameRedactionHint hintOfArguments(SearchedText before, SearchedText element) {
-        int name = element.startOfWord(element.length(), "-_.");
-        boolean isProgram = name < element.length() && endOfProgram(element, name) == element.length()
-                && !takesValue(before.head(0));
-        return !isProgram ? FieldNameRedactionHint.NONE : element.at(name) == 'c' ? CURL_ARGUMENT : MYSQL_ARGUMENT;
+    /// The hint for the arguments of a program, if the text is its name or its path.
+    public static FieldNameRedactionHint hintOfProgram(SearchedText text) {
+        int name = text.startOfWord(text.length(), "-_.");
+        boolean isProgram = name < text.length() && endOfProgram(text, name) == text.length();
+        return !isProgram ? FieldNameRedactionHint.NONE : text.at(name) == 'c' ? CURL_ARGUMENT : MYSQL_ARGUMENT;
+    }
+
+    /// Whether a program's name between two elements of an array is only the value of an option, as it is in
+    /// `sudo -u mysql mkdir`.
+    ///
+    /// @param isLast whether `next` ends the array
+    public static boolean isValueBetween(SearchedText before, SearchedText next, boolean isLast) {
+        boolean followsFlag = before.length() == 2 && before.at(0) == '-'
+                && OWN_OPTION.matcher(" " + next.head(0) + (isLast ? "" : " ")).lookingAt();
+        return !followsFlag && takesValue(before.head(0));
     }
 
     /// Whether the element after this one is a name and a secret.
@@ -56,12 +64,14 @@ public final class CommandSecretFinder {
         return element.length() > 0 && element.after(0, PAIR_OPTION) == element.length();
     }
 
-    /// Marks in an element of an array, whose hint is [that of an argument][FieldNameRedactionHint#isArgument].
+    /// Marks in a text whose hint is [that of an argument][FieldNameRedactionHint#isArgument]. It may have several.
     static void markArgument(SearchedText text, FieldNameRedactionHint hint) {
         boolean isPair = hint == FieldNameRedactionHint.PAIR_ARGUMENT;
         int value = isPair ? 0 : valueOfOption(text, 0, hint == CURL_ARGUMENT);
         if (isPair || value > 0) {
             markValue(text, value, text.length(), hint != MYSQL_ARGUMENT);
+        } else {
+            markOptions(text, 0, hint == CURL_ARGUMENT);
         }
     }
 
@@ -89,7 +99,8 @@ public final class CommandSecretFinder {
         int before = text.startOfWord(SecretNameClassifier.endOfName(text, word, QUOTES + " ,="), "-_");
         boolean beginsQuotedCommand = text.isIn(word - 1, QUOTES) && text.at(end) == ' ';
         // In `time -p mysql -px` the letter is a flag.
-        boolean followsFlag = text.at(before) == '-' && text.at(before + 2) == ' ' && text.has(end, OWN_OPTION);
+        boolean followsFlag =
+                text.at(before) == '-' && text.isIn(before + 2, QUOTES + " ,") && text.has(end, OWN_OPTION);
         boolean isValue = !beginsQuotedCommand && !followsFlag && takesValue(text.string(before, word));
         return isValue || text.string(word, from).contains("://") ? from : end;
     }

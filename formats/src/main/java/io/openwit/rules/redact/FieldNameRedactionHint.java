@@ -12,10 +12,10 @@ public enum FieldNameRedactionHint {
     /// The value may look like an address or a card, and is neither.
     TECHNICAL,
 
-    /// The value is an element of an array, after the name of a client of MySQL.
+    /// The value follows the name of a client of MySQL, in an array or under a key such as `args`.
     MYSQL_ARGUMENT,
 
-    /// The value is an element of an array, after the name of curl.
+    /// The value follows the name of curl, in an array or under a key such as `args`.
     CURL_ARGUMENT,
 
     /// As [#CURL_ARGUMENT], and the value follows an option such as `-u`.

@@ -7,10 +7,17 @@ import java.util.List;
 
 /// Recognises a secret's name that is itself a value: in a record such as `{"name":"DB_PASSWORD","value":"x"}`, or in a
 /// list such as `["x-api-key","x"]`. The public methods serve attributes, maps and arrays, and the others serve texts.
+///
+/// A command such as `{"cmd":"curl","args":["-u","a:x"]}` is a record too: the program is its name, and the arguments
+/// are its value.
 public final class SecretNameAsValueDetector {
     /// Endings of the keys that hold the name in a record.
     private static final List<String> NAME_KEYS =
             List.of("name", "key", "header", "field", "param", "parameter", "property", "variable", "path");
+
+    /// Endings of the keys that hold the program in a command. `name` is not among them, because many ordinary rows
+    /// have it beside `args`, and would be read more slowly.
+    private static final List<String> PROGRAM_KEYS = List.of("cmd", "command", "exe", "executable", "program", "binary");
 
     /// What a name has besides letters and digits.
     static final String IN_NAME = "_-.[]";
@@ -31,6 +38,25 @@ public final class SecretNameAsValueDetector {
 
     public static boolean isValueKey(SearchedText key) {
         return isValueKey(key, key.length());
+    }
+
+    public static boolean isProgramKey(SearchedText key) {
+        return endsWithAny(key, key.length(), PROGRAM_KEYS);
+    }
+
+    public static boolean isArgumentsKey(SearchedText key) {
+        return key.endsWith(key.length(), "args");
+    }
+
+    /// The hint that an entry with a string gives to the value of its record.
+    public static FieldNameRedactionHint hintOfEntry(SearchedText key, SearchedText value) {
+        return isProgramKey(key) ? CommandSecretFinder.hintOfProgram(value)
+                : isNameKey(key) ? hintOfName(value) : FieldNameRedactionHint.NONE;
+    }
+
+    /// Whether the [#hintOfEntry] of a neighbour applies to the entry with this key.
+    public static boolean appliesTo(SearchedText key, FieldNameRedactionHint ofNeighbour) {
+        return ofNeighbour.isArgument() ? isArgumentsKey(key) : ofNeighbour.namesSecret() && isValueKey(key);
     }
 
     /// The hint that the name in a record gives to the value.
@@ -148,7 +174,17 @@ public final class SecretNameAsValueDetector {
     }
 
     private static boolean isNameKey(SearchedText text, int end) {
-        return NAME_KEYS.stream().anyMatch(key -> text.endsWith(end, key));
+        return endsWithAny(text, end, NAME_KEYS);
+    }
+
+    /// Runs for each key of a map, so it uses no stream.
+    private static boolean endsWithAny(SearchedText text, int end, List<String> words) {
+        for (String word : words) {
+            if (text.endsWith(end, word)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static FieldNameRedactionHint hintOfNameAfter(SearchedText text, int sign) {
