@@ -112,9 +112,9 @@ public final class Gateway implements AutoCloseable {
         incarnation = environment.random().nextLong();
         expectedRetries = new ExpectedRetries(clocks, metrics);
         unanswered = new UnansweredRequests(clocks);
-        poisonRequests = new PoisonRequestTracker(policy.rejects(), clocks);
         access = new AccessControl(policy.tokens(), keys, telemetry);
         rules = new GatewayRules(config, policy.rules(), clocks, nodes, telemetry);
+        poisonRequests = new PoisonRequestTracker(policy.rejects(), rules::hidesSecrets, clocks);
 
         Jitter jitter = new Jitter(environment.random());
         Quotas quotas = new Quotas(policy.quotas(), clocks, telemetry, jitter);

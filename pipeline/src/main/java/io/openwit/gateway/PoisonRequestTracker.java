@@ -12,12 +12,16 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /// Ends the retries of requests on which OpenWit's own code fails. Thread-safe.
 ///
 /// After the first failure the client may try again, because another request in the same batch may be the cause. The
 /// second time the request gets batches of its own. If it fails again, it is kept as a dead letter, and its client is
 /// told so.
+///
+/// Under rules for secrets no request is kept, because the code that would remove its secrets may be the code that has
+/// failed. The client continues to get *Unavailable*, and so keeps the request itself.
 final class PoisonRequestTracker {
     /// Most remembered failures; beyond it, the oldest one is forgotten. Each takes about 100 bytes.
     static final int MAX_REMEMBERED = 1 << 14;
@@ -27,6 +31,7 @@ final class PoisonRequestTracker {
     static final int MAX_KEPT_BYTES = 16 << 20;
 
     private final RejectedRowSink rejects;
+    private final BooleanSupplier hidesSecrets;
     private final Clocks clocks;
 
     /// The checksums of failed requests, oldest first. If two contents have the same checksum, one of them may be kept
@@ -38,8 +43,9 @@ final class PoisonRequestTracker {
     /// Set while a request is being kept. Only one is kept at a time, to limit the memory for copies.
     private final AtomicBoolean keeping = new AtomicBoolean();
 
-    PoisonRequestTracker(RejectedRowSink rejects, Clocks clocks) {
+    PoisonRequestTracker(RejectedRowSink rejects, BooleanSupplier hidesSecrets, Clocks clocks) {
         this.rejects = rejects;
+        this.hidesSecrets = hidesSecrets;
         this.clocks = clocks;
     }
 
@@ -70,7 +76,8 @@ final class PoisonRequestTracker {
             add(content);
             return CompletableFuture.completedFuture(outcome);
         }
-        if (request.body().length() > MAX_KEPT_BYTES || !keeping.compareAndSet(false, true)) {
+        if (request.body().length() > MAX_KEPT_BYTES || hidesSecrets.getAsBoolean()
+                || !keeping.compareAndSet(false, true)) {
             return CompletableFuture.completedFuture(outcome);
         }
         String reason = "internal error in OpenWit: " + FailureText.of(error);

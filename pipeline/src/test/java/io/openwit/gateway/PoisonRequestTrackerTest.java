@@ -12,9 +12,14 @@ import io.openwit.model.Outcome.Rejected.Cause;
 import io.openwit.model.Outcome.Unavailable;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.rules.AttributeNormalisation;
+import io.openwit.rules.AttributeNormalisation.KeyCase;
+import io.openwit.rules.RowRules;
 import io.openwit.source.SourceFixture;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -86,6 +91,22 @@ class PoisonRequestTrackerTest {
     }
 
     @Test
+    void underRulesForSecretsTheClientKeepsTheRequest() throws Exception {
+        byte[] request = SourceFixture.request(Signal.LOGS, 3);
+        source.rules = new RowRules(Optional.empty(), false,
+                new AttributeNormalisation(List.of("password"), List.of(), Map.of(), KeyCase.KEEP));
+        failToRead();
+
+        for (int i = 0; i < 3; i++) {
+            assertThat(export(request)).isInstanceOf(Unavailable.class);
+        }
+
+        assertThat(kept).isEmpty();
+        source.reading = () -> {};
+        assertThat(export(request)).isEqualTo(new Accepted(3, 0, 0, ""));
+    }
+
+    @Test
     void aFullHeapIsNeverTheFaultOfARequest() throws Exception {
         byte[] request = SourceFixture.request(Signal.LOGS, 3);
         source.reading = () -> {
@@ -128,7 +149,7 @@ class PoisonRequestTrackerTest {
 
     @Test
     void onlyTheNewestFailuresAreRemembered() throws Exception {
-        PoisonRequestTracker failed = new PoisonRequestTracker(RejectedRowSink.COUNTED, new FakeClocks());
+        PoisonRequestTracker failed = new PoisonRequestTracker(RejectedRowSink.COUNTED, () -> false, new FakeClocks());
         Unavailable failure = new Unavailable("failed", new IllegalStateException());
         ExportRequest unread = request(new byte[0]);
         for (long content = 0; content <= PoisonRequestTracker.MAX_REMEMBERED; content++) {

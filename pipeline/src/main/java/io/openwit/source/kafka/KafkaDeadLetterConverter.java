@@ -108,11 +108,26 @@ final class KafkaDeadLetterConverter {
         return reason.substring(0, Math.min(MAX_REASON_CHARS, reason.length()));
     }
 
-    /// Returns a dead letter without the secrets in its key, its headers and its value.
+    /// Returns a dead letter without the secrets in its key, its headers and its value. If the search fails, the
+    /// dead letter has none of the three: the record may be rejected for that very bug, or a native library is missing.
     static InputDeadLetter redacted(InputDeadLetter deadLetter, TopicMapping rule, GatewayRules rules) {
         if (!rules.hidesSecrets()) {
             return deadLetter;
         }
+        try {
+            return searched(deadLetter, rule, rules);
+        } catch (OutOfMemoryError e) {
+            throw e; // says nothing about the record
+        } catch (RuntimeException | Error e) {
+            // The message of the failure may quote the record.
+            String reason = deadLetter.reason() + " (the search for secrets failed with " + e.getClass().getName()
+                    + "; the broker has it)";
+            return new InputDeadLetter(deadLetter.at(), deadLetter.source(), deadLetter.tenant(), deadLetter.signal(),
+                    reason, deadLetter.rows(), deadLetter.record(), deadLetter.recordMillis(), Payload.NONE);
+        }
+    }
+
+    private static InputDeadLetter searched(InputDeadLetter deadLetter, TopicMapping rule, GatewayRules rules) {
         Payload sent = deadLetter.payload();
         RejectedRowCopier copier = rules.copier();
         Signal signal = Objects.requireNonNullElse(deadLetter.signal(), Signal.LOGS);

@@ -101,11 +101,7 @@ final class RejectedRecordWriter {
             return;
         }
         InputDeadLetter asSent = KafkaDeadLetterConverter.of(record, state.rule(), reason, clocks.wallNanos());
-        // After an internal error, some rows may already be stored. Such a record is not redacted, because a redrive
-        // detects those rows as duplicates only if the record is unchanged.
-        InputDeadLetter deadLetter =
-                state.hasFailed(offset) ? asSent
-                        : KafkaDeadLetterConverter.redacted(asSent, state.rule(), gateway.rules());
+        InputDeadLetter deadLetter = KafkaDeadLetterConverter.redacted(asSent, state.rule(), gateway.rules());
         state.markDeadLetterPending(offset);
         boolean isRefused =
                 state.rule().requiresToken() && !(record instanceof AuthenticatedRecord) && !state.hasFailed(offset);

@@ -10,15 +10,20 @@ import io.openwit.deadletter.InputDeadLetter.Payload;
 import io.openwit.gateway.rules.RowRulesReader;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.rules.RedactionRules;
+import io.openwit.rules.RowRules;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The rules apply to the key and the headers of a rejected record.
 class KafkaRecordSecretsTest extends KafkaRecordFixture {
@@ -111,6 +116,50 @@ class KafkaRecordSecretsTest extends KafkaRecordFixture {
         read("format: ndjson, headers: [User, session]");
 
         assertThat(stored("attributes")).containsExactly("{messaging.header.User=" + hashOf("bob") + "}");
+    }
+
+    @Test
+    void aRecordThatHitsAnInternalErrorLosesItsSecretsAndCanBeRedriven() throws Exception {
+        use("drop: [password, session]");
+        topic.add("{\"msg\":\"m\",\"password\":\"tulip\"}".getBytes(UTF_8), "session=s");
+        server.reading = () -> {
+            throw new IllegalStateException("a mistake of ours");
+        };
+
+        read("format: ndjson");
+
+        assertThat(letters().getFirst().reason()).contains("internal error");
+        assertThat(payload().value()).isEqualTo(LINE);
+        assertThat(headers()).isEmpty();
+        server.reading = () -> {};
+        redrive("format: ndjson");
+        assertThat(stored("body")).containsExactly("m");
+    }
+
+    /// @param isError whether the failure is that of a missing native library
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecordOnWhichTheRulesThemselvesFailIsLeftToTheBroker(boolean isError) throws Exception {
+        SecretKey unusable = new SecretKeySpec(KEY.getBytes(UTF_8), "HmacSHA256") {
+            @Override
+            public byte[] getEncoded() {
+                if (isError) {
+                    throw new UnsatisfiedLinkError("made by the test");
+                }
+                throw new IllegalStateException("a mistake of ours");
+            }
+        };
+        use("hash: [user]");
+        server.rules = new RowRules(Optional.empty(), false,
+                server.rules.normalisation().with(Optional.of(unusable), RedactionRules.NONE));
+        topic.key = "{\"user\":\"ann\"}".getBytes(UTF_8);
+        topic.add(topic.key, "user=ann");
+
+        read(WRONG_FORMAT);
+
+        assertThat(topic.committedOffset()).isOne();
+        assertThat(payload().bytes()).isZero();
+        assertThat(letters().getFirst().reason()).contains("the broker has it");
     }
 
     private void use(String normalisation) throws Exception {
