@@ -54,8 +54,9 @@ public record InputDeadLetter(
     /// Room for what a line usually has besides its payload in base64.
     private static final int FIELDS_BYTES = 2 << 10;
 
-    /// The field `encoding` of a record whose token was checked, such as `token:logs,traces:ndjson_redacted`. Versions
-    /// before 0.10.0 would redrive the record into the tenant of its topic, but refuse an unknown encoding.
+    /// The field `encoding` of a record whose token was checked, such as `token:logs,traces:ndjson_redacted`. The check
+    /// is noted in this field because a reader ignores an unknown field, but refuses an unknown encoding. So a reader
+    /// that does not know this form cannot redrive the record into the tenant of its topic.
     private static final Pattern TOKEN_ENCODING = Pattern.compile("token:([a-z,]*):(.+)?");
 
     private static final Pattern CONTROLS = Pattern.compile("\\p{Cntrl}+");

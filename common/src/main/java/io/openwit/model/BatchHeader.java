@@ -263,9 +263,10 @@ public final class BatchHeader {
     }
 
     /// For each row from Kafka that has no time of its own: the time of its record, in nanoseconds since 1970. Only
-    /// that tells it from an equal row of a recreated topic. 0 for other rows, and from releases up to 0.7.0.
+    /// that tells it from an equal row of a recreated topic. 0 for other rows, and if the header has no such times.
     ///
-    /// Design note: it is stored in `high` of parts without [#partMatches], where earlier releases ignore it.
+    /// Design note: the time is stored in `high` of parts without [#partMatches]. These parts have no other use for
+    /// that field, so the header has the same [#VERSION] with and without the times.
     public long[] recordTimes() {
         long[] times = new long[rows];
         for (int part = 0, row = 0; part < parts; row += partRows(part++)) {
