@@ -9,7 +9,7 @@ with all_points as not materialized (
         start_time, time, monotonic, count, sum, bucket_counts, explicit_bounds, zero_count, zero_threshold,
         positive, positive_offset, negative, negative_offset,
         hash(tenant, service_name, attributes, scope, scope_name, scope_version, unit, type, temporality) as stream,
-        hash(stream, resource) as series,
+        hash(stream, resource) as series, hash(batch_id) as batch,
         case when type in ('sum', 'gauge') then value else count::double end as amount,
         coalesce(flags & 1 = 0 and isfinite(amount), false) as has_amount,
         coalesce(epoch_ns(start_time), 0) as start_nanos,
@@ -124,6 +124,8 @@ with all_points as not materialized (
         lead(time) over earlier as next_time,
         lead(amount) over earlier as next_amount,
         lead(start_time) over earlier as next_start,
+        lag(batch) over earlier = batch as has_previous_in_batch,
+        lead(batch) over earlier = batch as has_next_in_batch,
         lag(amount, 2) over earlier as second_amount,
         lag(amount, 3) over earlier as third_amount,
         lag(time, 2) over earlier as second_time,
@@ -158,8 +160,10 @@ with all_points as not materialized (
         epoch_ns(previous_time) - epoch_ns(second_time) as last_gap,
         epoch_ns(second_time) - epoch_ns(third_time) as gap_before,
         -- True for a point that one writer does not explain.
-        case when next_time = time and next_amount <> amount and next_start is not distinct from start_time
-                or time = previous_time and has_previous and amount <> previous_amount
+        -- Equal points of one batch differed before the rules, or the ingest node would have dropped one of them.
+        case when next_time = time and (next_amount <> amount or has_next_in_batch)
+                    and next_start is not distinct from start_time
+                or time = previous_time and has_previous and (amount <> previous_amount or has_previous_in_batch)
                 then case when has_amount and not is_delta then true end
             when fall_level is null then null
             -- A process that restarts has had three points at even intervals, and falls back to where they began.

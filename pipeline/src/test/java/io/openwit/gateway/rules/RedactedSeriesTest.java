@@ -10,11 +10,13 @@ import io.opentelemetry.proto.metrics.v1.Gauge;
 import io.opentelemetry.proto.metrics.v1.NumberDataPoint;
 import io.opentelemetry.proto.metrics.v1.ResourceMetrics;
 import io.openwit.gateway.RequestEncoding;
+import io.openwit.model.BatchHeader;
 import io.openwit.model.Signal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,6 +101,28 @@ class RedactedSeriesTest extends ShapingFixture {
                     .containsEntry("name", live.get("name")).containsEntry("attributes", live.get("attributes"))
                     .containsEntry("resource", live.get("resource"));
         }
+    }
+
+    @Test
+    void pointsThatDifferOnlyInADroppedAttributeAreNoDuplicates() throws Exception {
+        use(Signal.METRICS, "drop: [instance, service.instance.id]");
+        ExportMetricsServiceRequest.Builder request = ExportMetricsServiceRequest.newBuilder();
+        for (String resourceId : List.of("a", "b")) {
+            ResourceMetrics.Builder resource = request.addResourceMetricsBuilder();
+            resource.getResourceBuilder().addAttributesBuilder().setKey("service.instance.id").getValueBuilder()
+                    .setStringValue(resourceId);
+            Gauge.Builder gauge = resource.addScopeMetricsBuilder().addMetricsBuilder().setName("up").getGaugeBuilder();
+            for (String instance : List.of("x", "y")) {
+                gauge.addDataPointsBuilder().setTimeUnixNano(TIME).setAsInt(1).addAttributesBuilder().setKey("instance")
+                        .getValueBuilder().setStringValue(instance);
+            }
+        }
+
+        var rows = points(RequestEncoding.PROTOBUF, request.build().toByteArray());
+
+        assertThat(rows).extracting("attributes").hasSize(4).containsOnly(Map.of());
+        BatchHeader header = source.batches.iterator().next().header();
+        assertThat(IntStream.range(0, 4).mapToObj(header::fingerprintLow)).doesNotHaveDuplicates();
     }
 
     private List<Map<String, @Nullable Object>> points(RequestEncoding encoding, byte[] request) throws Exception {

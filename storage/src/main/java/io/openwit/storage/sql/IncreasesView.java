@@ -27,7 +27,8 @@ import java.util.Optional;
 ///
 /// A series has several writers if at least three points conflict with another point of the same time, or drop in a way
 /// that a restart does not explain. They must number at least a third of all drops. A series also has several writers
-/// if it drops at least three times, to levels that rise along a straight line.
+/// if it drops at least three times, to levels that rise along a straight line. Points of the same time conflict if
+/// their values differ, or if they are in one batch: equal points in two batches may be a retry.
 ///
 /// `histogram_quantile` adds exponential histograms at the lowest scale of the group, which is at most 8, and with its
 /// widest zero bucket. 8 million of their buckets fit into 512 MiB.

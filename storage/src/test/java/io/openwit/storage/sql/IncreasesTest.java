@@ -226,6 +226,20 @@ class IncreasesTest {
                         + " tied/1/6991 up_and_down/1/0");
     }
 
+    /// Two series that `drop` has merged can have equal points, and so has a request that was stored twice.
+    @Test
+    void equalPointsAreSeveralWritersInOneBatchAndDuplicatesInTwo() throws Exception {
+        Metric merged = POINTS.sum("merged", CUMULATIVE, true, "0:1=1 0:2=2");
+        Metric retried = POINTS.sum("retried", CUMULATIVE, true, "0:1=1 0:2=2");
+        put(storage, "twins", merged, merged, retried);
+        put(storage, "twins", retried);
+
+        assertThat(cells(storage, """
+                select name, count(*) filter (has_several_writers), sum(increase)
+                from increases where service_name = 'twins' group by name order by name"""))
+                .isEqualTo("merged/4/- retried/0/2");
+    }
+
     /// Each value of one writer is far from those of the others. Every second series is idle.
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 8, 12, 20, 50})
