@@ -17,7 +17,8 @@ public final class SecretNameAsValueDetector {
 
     /// Endings of the keys that hold the program in a command. `name` is not among them, because many ordinary rows
     /// have it beside `args`, and would be read more slowly.
-    private static final List<String> PROGRAM_KEYS = List.of("cmd", "command", "exe", "executable", "program", "binary");
+    private static final List<String> PROGRAM_KEYS =
+            List.of("cmd", "command", "exe", "executable", "program", "binary");
 
     /// What a name has besides letters and digits.
     static final String IN_NAME = "_-.[]";
