@@ -160,7 +160,7 @@ with all_points as not materialized (
         epoch_ns(previous_time) - epoch_ns(second_time) as last_gap,
         epoch_ns(second_time) - epoch_ns(third_time) as gap_before,
         -- True for a point that one writer does not explain.
-        -- Equal points of one batch differed before the rules, or the ingest node would have dropped one of them.
+        -- Equal points of one batch are no retry, because the ingest node drops a retry that comes so soon.
         case when next_time = time and (next_amount <> amount or has_next_in_batch)
                     and next_start is not distinct from start_time
                 or time = previous_time and has_previous and (amount <> previous_amount or has_previous_in_batch)
