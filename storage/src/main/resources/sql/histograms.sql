@@ -93,7 +93,12 @@ create macro openwit_exponential_quantile(q, packed, total, width, threshold) as
 create macro openwit_is_exponential(counts, bounds) as counts[1] is not null and len(bounds) = 2 * len(counts);
 create macro openwit_is_explicit(counts, bounds) as len(counts) > 0 and len(bounds) is distinct from 2 * len(counts);
 
--- For the step `compared` of `increases`: the other series, if its resource has all attributes of this one, and more.
+-- For the step `anchored` of `increases`: the other series, if its resource has all attributes of this one, and more.
 create macro openwit_wider(own, other) as case
     when len(other['entries']) > len(own['entries']) and list_has_all(other['entries'], own['entries'])
+    then other['series'] end;
+
+-- The other series, if it is not this one, and no attribute has different values in their resources.
+create macro openwit_agreeing(own, other) as case when other['series'] = own['series'] then null
+    when list_unique(own['keys'] || other['keys']) = list_unique(own['entries'] || other['entries'])
     then other['series'] end;

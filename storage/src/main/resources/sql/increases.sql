@@ -23,26 +23,32 @@ with all_points as not materialized (
 ), points as not materialized (
     from all_points where WANTED_NAMES
 ), runs as SHARED (
-    -- This step and the next six find the counters that run on although their start time or resource changes.
+    -- This step and the next seven find the counters that run on although their start time or resource changes.
     -- Start times within one hour share a row, so that a start time that drifts does not fill the memory.
     select series, name, any_value(columns(['stream', 'is_delta', 'tenant', 'unit', 'type', 'service_name',
             'attributes', 'resource', 'scope', 'scope_name', 'scope_version'])),
         min(start_nanos) as first_start, max(start_nanos) as last_start, max(epoch_ns(time)) as last_nanos
     from points group by series, name, case when not is_delta then start_nanos // 3_600_000_000_000 end
-), compared as (
-    -- A Collector may add or omit an attribute of the resource. So a series joins the *family* of the series with the
-    -- widest resource that includes its own, among those with its start time, or else with its instance.
+), anchored as (
+    -- A Collector may add or omit attributes of the resource. So a series joins the *family* of the series with the
+    -- widest resource among those with its start time, or else with its instance, if the two resources agree.
     -- Of equally wide resources only one is tried. `arg_max` would cost three times as much as `first_value`.
-    select series, name, is_delta, resource['service.instance.id'] as instance, cardinality(resource) as width,
-        {series: series, entries: list_transform(map_entries(resource), lambda entry: hash(entry))} as own,
-        coalesce(
-            case when last_start > 0 then openwit_wider(own, first_value(own) over same_start) end,
-            case when last_start > 0 or instance is not null
-                then openwit_wider(own, first_value(own) over same_instance) end) as wider_series,
-        first_start < last_start or first_start <= lag(last_nanos) over by_start as has_early_start
+    select series, name, stream, is_delta, first_start, last_start, last_nanos,
+        resource['service.instance.id'] as instance, cardinality(resource) as width,
+        {series: series, keys: list_transform(map_keys(resource), lambda key: hash(key)),
+            entries: list_transform(map_entries(resource), lambda entry: hash(entry))} as own,
+        case when instance is not null then openwit_agreeing(own, first_value(own) over same_instance)
+            when last_start > 0 then openwit_wider(own, first_value(own) over same_instance) end as anchor
     from runs
+    window same_instance as (partition by stream, name, instance order by width desc, series)
+), compared as (
+    -- The widest series of a start time takes the others along into the family of its instance.
+    select series, name, is_delta,
+        case when last_start > 0 and openwit_agreeing(own, first_value(own) over same_start) is not null
+            then first_value(coalesce(anchor, series)) over same_start else anchor end as wider_series,
+        first_start < last_start or first_start <= lag(last_nanos) over by_start as has_early_start
+    from anchored
     window same_start as (partition by stream, name, last_start order by width desc, series),
-        same_instance as (partition by stream, name, instance order by width desc, series),
         by_start as (partition by series, name order by first_start)
 ), families as materialized (
     -- Most families have one resource and only plain restarts, and skip the next three steps.

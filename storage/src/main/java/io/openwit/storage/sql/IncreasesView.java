@@ -22,8 +22,7 @@ import java.util.Optional;
 /// again.
 ///
 /// A series continues if its start time changes but is not after the previous point. It also continues if its resource
-/// only gains or loses attributes, and keeps its start time or its `service.instance.id`. If the resource loses one
-/// attribute and gains another, the series continues only across one of these changes.
+/// gains or loses attributes but changes no value, and keeps its start time or its `service.instance.id`.
 ///
 /// A series has several writers if at least three points conflict with another point of the same time, or drop in a way
 /// that a restart does not explain. They must number at least a third of all drops. A series also has several writers

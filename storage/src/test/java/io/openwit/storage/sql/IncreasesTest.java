@@ -365,6 +365,28 @@ class IncreasesTest {
                 .isEqualTo(rows);
     }
 
+    /// Each stage is a resource and its points.
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            swaps       | h=a z=x > 0:1=10 0:2=20; h=a r=y > 0:3=30 0:4=40                      | 10 10 10 10
+            in_steps    | h=a z=x > 0:1=10 0:2=20; h=a > 0:3=30 0:4=40; h=a r=y > 0:5=50 0:6=60 | 10 10 10 10 10 10
+            swaps_by_id | service.instance.id=a z=x > 1=10 2=20; service.instance.id=a r=y > 3=30 | - 10 10
+            then_wider  | h=a z=x > 0:1=10; h=a > 0:2=20; h=a r=y > 0:3=30; h=a z=x n=1 > 4:5=7 | 10 10 10 7
+            two_parts   | h=a disk=x > 0:1=10 0:2=20; h=a nic=y > 0:1=50 0:2=70                 | 10 50 10 20
+            two_starts  | h=a > 0:2=10 0:3=20; pod=b > 1:4=50 1:5=70                            | 10 10 50 20
+            """)
+    void aCounterRunsOnWhileItsResourceLosesOneAttributeAndGainsAnother(String name, String stages, String rows)
+            throws Exception {
+        for (String stage : stages.split("; ", -1)) {
+            String[] parts = stage.split(" > ", -1);
+            put(storage, List.of(("service.name=cart " + parts[0]).split(" ", -1)),
+                    POINTS.sum(name, CUMULATIVE, true, parts[1]));
+        }
+
+        assertThat(cells(storage, "select increase from increases where name = '" + name + "' order by time, 1"))
+                .isEqualTo(rows);
+    }
+
     /// A point for each minute.
     private static String minutes(int count, IntUnaryOperator value) {
         return IntStream.range(0, count).mapToObj(i -> i + "=" + value.applyAsInt(i)).collect(joining(" "));
