@@ -324,7 +324,7 @@ final class LogLineFieldCollector {
             json.goTo(transportTimeAt);
             boolean isUtc = timeIn.array()[Slice.end(timeValue) - 1] == 'Z';
             long other = isUtc || json.next() == '{' ? time : times.read(texts);
-            nanos = LocalTimeDetector.offsetSeconds(time, other) != 0 && isLocalBeside(other) ? other : nanos;
+            nanos = LocalTimeDetector.offsetSeconds(time, other) != 0 && isLocalBeside(other, this) ? other : nanos;
         }
         if (nanos == LogTimeParser.NONE || !acceptedTimes.test(nanos)) {
             return false;
@@ -335,8 +335,12 @@ final class LogLineFieldCollector {
         return true;
     }
 
-    private boolean isLocalBeside(long transportTime) {
-        return LocalTimeDetector.isLocal(time, transportTime) && lacksZone(timeIn, timeValue);
+    private boolean isLocalBeside(long transportTime, LogLineFieldCollector transport) {
+        return LocalTimeDetector.isLocal(time, transportTime, transport.isOfRuntime()) && lacksZone(timeIn, timeValue);
+    }
+
+    private boolean isOfRuntime() {
+        return (marks & TransportMarks.STREAM) != 0;
     }
 
     /// Takes a value of the line that this one wraps, unless it is doubtful, and returns whether it did.
@@ -347,7 +351,7 @@ final class LogLineFieldCollector {
             case SEVERITY -> logger.severity() >= (mayHaveOwnLevel() ? LogSeverities.INFO : 1)
                     || (logger.hasLevel() && !hasLevel());
             case TIME -> logger.has(field) && acceptedTimes.test(logger.time)
-                    && !(has(field) && acceptedTimes.test(time) && logger.isLocalBeside(time));
+                    && !(has(field) && acceptedTimes.test(time) && logger.isLocalBeside(time, this));
             default -> logger.has(field);
         };
         if (!wins) {
@@ -457,10 +461,11 @@ final class LogLineFieldCollector {
         boolean isAccepted = acceptedTimes.test(nanos);
         if (isAccepted != acceptedTimes.test(time)) {
             // An expired line that is shipped late must not look new. A runtime stamps a line when it is written.
-            boolean mayBeLate = (marks & TransportMarks.STREAM) == 0 && time - nanos < MAX_DELAY_NANOS;
+            boolean mayBeLate = !isOfRuntime() && time - nanos < MAX_DELAY_NANOS;
             return isAccepted || (rank == OF_ENVELOPE && nanos < time && mayBeLate);
         }
-        boolean isLocal = rank == OF_ENVELOPE && LocalTimeDetector.isLocal(nanos, time) && lacksZone(in, value);
+        boolean isLocal =
+                rank == OF_ENVELOPE && LocalTimeDetector.isLocal(nanos, time, isOfRuntime()) && lacksZone(in, value);
         return name.rank() < rank && !isLocal;
     }
 

@@ -49,6 +49,41 @@ class LineMeaningTest extends ShapingFixture {
         assertThat(asLineAndAsBody(line.formatted(inner))).allMatch(row -> row.startsWith("DAYT" + stored + "Z 17"));
     }
 
+    /// The logger writes Newfoundland's time, or New York's time through a buffer.
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            06:30:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'asctime\\':\\'DAY %s\\'}'}
+            04:57:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'asctime\\':\\'DAY %s\\'}'}
+            04:57:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log_processed':{'level':'error','msg':'m','time':'DAY %s'}}
+            04:59:30 | {'stream':'stdout','@timestamp':'DAYT10:00:00Z','level':'error','msg':'m','time':'DAY %s'}
+            """)
+    void theTimeOfARuntimeWinsOverAnyLocalTimeWhichStaysAnAttribute(String local, String line) throws Exception {
+        assertThat(asLineAndAsBody(line.formatted(local)))
+                .allSatisfy(row -> assertThat(row).startsWith("DAYT10:00:00Z 17 m").contains(local));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "'level':'error','msg':'m','time':'DAY 05:00:00'",
+        "'log_processed':{'level':'error','msg':'m','time':'DAY 05:00:00'}",
+        "'json':{'level':'error','msg':'m','time':'DAY 05:00:00'}",
+        "'message':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'time\\':\\'DAY 05:00:00\\'}'",
+        "'message':'{\\'level\\':\\'error\\',\\'time\\':\\'DAY 05:00:00\\'}'",
+        "'message':'{\\'status\\':200,\\'time\\':\\'DAY 05:00:00\\'}'"
+    })
+    void aTimeThatGivesWayToThatOfAShipperStaysInTheRow(String members) throws Exception {
+        assertThat(asLineAndAsBody("{'@timestamp':'DAYT10:00:00Z'," + members + "}"))
+                .allSatisfy(row -> assertThat(row).startsWith("DAYT10:00:00Z").contains("05:00:00"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"08:00:00", "09:00:00", "10:00:00"})
+    void aLineThatIsShippedLaterThanAnyZoneExplainsKeepsItsTime(String time) throws Exception {
+        String line = "{'@timestamp':'DAYT22:00:00Z','log_processed':{'level':'error','msg':'m','time':'DAY %s'}}";
+
+        assertThat(asLineAndAsBody(line.formatted(time))).allMatch(row -> row.startsWith("DAYT" + time + "Z"));
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             'agent':{'type':'filebeat'},'json':{'level':'error','message':'declined'} | 17 declined
