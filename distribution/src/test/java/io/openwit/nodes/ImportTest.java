@@ -143,7 +143,7 @@ class ImportTest {
         Path file = directory.resolve("doubts.log");
         Files.writeString(file, "2001-01-01 18:00:00 CST x\n1/2/2001 2:05:06 PM gr\u00fcn\n".repeat(30), ISO_8859_1);
 
-        Ended ended = run(file.toString());
+        Ended ended = run(file.toString(), "--zone", "UTC");
 
         assertThat(ended.out()).contains("60 rejected");
         assertThat(ended.errors())
@@ -153,6 +153,21 @@ class ImportTest {
                 .containsOnlyOnce("further rejected rows")
                 .contains("doubts.log:1: the zone CST", "doubts.log:2: invalid UTF-8", "doubts.log:10: rejected");
         assertThat(ended.errorLines()).hasSize(14);
+    }
+
+    @Test
+    void anAmbiguousZoneInTheFirstTimeIsRefusedUntilTheOptionSettlesIt() throws Exception {
+        String day = Instant.now().toString().substring(0, 10);
+        String file = write("zone.log", "started\n" + day + " 18:00:00 CST [7] LOG:  x\n");
+
+        Ended refused = run(file, "--service", "zone");
+        Ended settled = run(file, "--service", "zone", "--zone", "Asia/Shanghai");
+
+        assertThat(refused.code()).isOne();
+        assertThat(refused.errors()).contains("zone.log:2", "CST", "--zone");
+        assertThat(refused.out()).contains("0 accepted");
+        assertThat(settled.out()).contains("2 accepted");
+        assertThat(run(write("word.log", day + " 10:00:00 x\n" + day + " 10:00:01 DRAFT saved\n")).code()).isZero();
     }
 
     @Test

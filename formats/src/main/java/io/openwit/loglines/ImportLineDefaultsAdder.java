@@ -20,7 +20,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Adds a service and a zone to a log line in JSON that lacks them, and checks that the node will find its time.
-/// Immutable.
+/// It reads the lines of one file in their order. Not thread-safe.
 ///
 /// Design note: the line stays JSON, because the operator's rules must see the names of its members.
 public final class ImportLineDefaultsAdder {
@@ -32,6 +32,7 @@ public final class ImportLineDefaultsAdder {
 
     private final String serviceMember;
     private final ZoneId zone;
+    private final RepeatedHourResolver hours = new RepeatedHourResolver();
 
     /// @param json with the defaults
     /// @param isValid whether the line is one JSON object
@@ -120,8 +121,9 @@ public final class ImportLineDefaultsAdder {
             if (time.nanos() != LogTimeParser.NONE && time.doubt().kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE) {
                 hasTime |= neededSign == 0;
                 neededSigns |= neededSign;
-                if (!zone.equals(ZoneOffset.UTC) && time.nanos() != LogTimeParser.ofText(written)) {
-                    replace(object, (int) json.currentTokenLocation().getCharOffset(), json, time.nanos());
+                long nanos = hours.resolve(time);
+                if ((!zone.equals(ZoneOffset.UTC) || nanos != time.nanos()) && nanos != LogTimeParser.ofText(written)) {
+                    replace(object, (int) json.currentTokenLocation().getCharOffset(), json, nanos);
                 }
             }
         }
@@ -133,7 +135,9 @@ public final class ImportLineDefaultsAdder {
             if (nanos != LogTimeParser.NONE) {
                 hasTime = true;
                 if (!zone.equals(ZoneOffset.UTC) && nanos != ofParts(written, ZoneOffset.UTC)) {
-                    replace(object, from, json, nanos);
+                    // The time names no zone, so it may be in the hour that repeats.
+                    ImportTimeWarning local = new ImportTimeWarning(ImportTimeWarning.Kind.CLOCK_CHANGE, zone.getId());
+                    replace(object, from, json, hours.resolve(new LinePrefixParser.Head(nanos, "", local)));
                 }
             }
         }

@@ -32,7 +32,8 @@ public record ImportTimeWarning(Kind kind, String zone) {
                 "the zone " + zone + " is ambiguous or unknown, so this row and others like it have a wrong time"
                         + " unless --zone names their region";
             case CLOCK_CHANGE ->
-                "the clocks of " + zone + " change at this time, so this row and others like it may be an hour off";
+                "the clocks of " + zone + " change at this time, so this row and others like it may be an hour off"
+                        + " if the order of the lines does not show the change";
             case ZONE_NOT_APPLIED ->
                 "--zone does not apply to JSON within a string, so this time and others like it are read as UTC";
         };

@@ -66,10 +66,10 @@ final class ImportCommand extends Subcommand {
     @Option(names = "--service", paramLabel = "NAME", description = "The service for log lines without one.")
     private @Nullable String service;
 
-    @Option(names = "--zone", paramLabel = "ZONE", defaultValue = "UTC",
+    @Option(names = "--zone", paramLabel = "ZONE",
             description = "The time zone for timestamps whose zone is missing or ambiguous (CST), such as Europe/Berlin"
-                    + " or +02:00. Default: ${DEFAULT-VALUE}")
-    private String zone;
+                    + " or +02:00. Default: UTC, but a file whose first time has an ambiguous zone is refused.")
+    private @Nullable String zone;
 
     @Option(names = "--raw", description = "Makes each line of text a row, and reads no time or level from it.")
     private boolean isRaw;
@@ -94,7 +94,7 @@ final class ImportCommand extends Subcommand {
         try (OtlpClientSender sender = new OtlpHttpClientSender(target(), clocks, Thread::startVirtualThread);
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(ImportInput::bytes).sum());
-            ImportUploader upload = new ImportUploader(sender, url, owner, clocks, this::warn);
+            ImportUploader upload = new ImportUploader(sender, url, owner, zone != null, clocks, this::warn);
             Thread onSignal = Thread.ofPlatform().unstarted(() -> printLine("interrupted; " + upload.summary()));
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
@@ -112,7 +112,7 @@ final class ImportCommand extends Subcommand {
 
     private ZoneId zone() throws CommandException {
         try {
-            return ZoneId.of(zone).normalized();
+            return ZoneId.of(Objects.toString(zone, "UTC")).normalized();
         } catch (DateTimeException e) {
             throw CommandException.usage("--zone must be like Europe/Berlin or +02:00: " + zone, e);
         }

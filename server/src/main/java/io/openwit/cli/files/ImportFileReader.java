@@ -58,7 +58,9 @@ public final class ImportFileReader {
         void warn(long line, String what);
 
         /// Notes how certain the time of a row is.
-        void doubt(long line, ImportTimeWarning timeWarning);
+        ///
+        /// @throws CommandException the import cannot go on
+        void doubt(long line, ImportTimeWarning timeWarning) throws CommandException;
     }
 
     private ImportFileReader(InputStream plain, String name, Instant written, Options options, Target target) {

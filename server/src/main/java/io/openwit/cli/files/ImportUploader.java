@@ -38,6 +38,7 @@ public final class ImportUploader implements ImportFileReader.Target {
     private final OtlpClientSender sender;
     private final String url;
     private final Optional<TenantId> tenant;
+    private final boolean hasZone;
     private final Clocks clocks;
     private final Consumer<String> messages;
     private final AtomicLong accepted = new AtomicLong();
@@ -48,13 +49,16 @@ public final class ImportUploader implements ImportFileReader.Target {
     private volatile boolean isCounted = true;
     private boolean hasAnswered;
     private String file = "";
+    private boolean hasReadTime;
     private long rejections;
 
-    public ImportUploader(OtlpClientSender sender, String url, Optional<TenantId> tenant, Clocks clocks,
-            Consumer<String> messages) {
+    /// @param hasZone whether the operator has named a zone
+    public ImportUploader(OtlpClientSender sender, String url, Optional<TenantId> tenant, boolean hasZone,
+            Clocks clocks, Consumer<String> messages) {
         this.sender = sender;
         this.url = url;
         this.tenant = tenant;
+        this.hasZone = hasZone;
         this.clocks = clocks;
         this.messages = messages;
     }
@@ -62,6 +66,7 @@ public final class ImportUploader implements ImportFileReader.Target {
     /// Names the file for the next messages.
     public void begin(String label) {
         file = label;
+        hasReadTime = false;
         rejections = 0;
         warnings.clear();
         doubts.clear();
@@ -156,7 +161,13 @@ public final class ImportUploader implements ImportFileReader.Target {
     }
 
     @Override
-    public void doubt(long line, ImportTimeWarning timeWarning) {
+    public void doubt(long line, ImportTimeWarning timeWarning) throws CommandException {
+        // A logger names its zone in each line. After other times, such a word more likely begins a message.
+        if (timeWarning.kind() == ImportTimeWarning.Kind.UNKNOWN_ZONE && !hasZone && !hasReadTime) {
+            throw CommandException.failed(file + ':' + line + ": the zone " + timeWarning.zone()
+                    + " is ambiguous or unknown; name the region of this file with --zone, or pass --zone UTC");
+        }
+        hasReadTime |= !timeWarning.equals(ImportTimeWarning.NO_TIME);
         boolean hasRoom = doubts.size() < MAX_MESSAGES || timeWarning.kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE;
         if (timeWarning.kind() != ImportTimeWarning.Kind.NONE && hasRoom && doubts.add(timeWarning)) {
             messages.accept(file + ':' + line + ": " + timeWarning.warning());

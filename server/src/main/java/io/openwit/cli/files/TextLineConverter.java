@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.openwit.loglines.ImportTimeWarning;
 import io.openwit.loglines.LinePrefixParser;
 import io.openwit.loglines.LinePrefixParser.Head;
+import io.openwit.loglines.RepeatedHourResolver;
 import io.openwit.process.CommandException;
 import java.io.IOException;
 import java.time.Instant;
@@ -42,6 +43,7 @@ final class TextLineConverter {
     private final ImportRequestPacker packer;
     private final ImportFileReader.Target target;
     private final StringBuilder body = new StringBuilder();
+    private final RepeatedHourResolver hours = new RepeatedHourResolver();
 
     /// The level of the open row, and the last time that a line has named.
     private Head head = Head.NONE;
@@ -87,7 +89,7 @@ final class TextLineConverter {
             finishRow();
             if (!continues) {
                 // A line without a time happened at about the time of the line before.
-                head = new Head(own.nanos() == 0 ? head.nanos() : own.nanos(), own.level());
+                head = new Head(own.nanos() == 0 ? head.nanos() : hours.resolve(own), own.level());
                 rowNanos = runtimeNanos == 0 ? head.nanos() : runtimeNanos;
                 looseLines = 0;
                 if (runtimeNanos == 0 && !isRaw) {

@@ -8,6 +8,8 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -188,6 +190,17 @@ final class ImportedTimesTest {
     })
     void theZoneDecidesWhatAnAbbreviationMeans(String zone, String line, Instant time) throws Exception {
         assertThat(times(read(zone, line))).containsExactly(time);
+    }
+
+    /// The fourth line is written a moment too late.
+    @ParameterizedTest
+    @ValueSource(strings = {"%s x", "{'time':'%s'}", "{'t':{'$date':'%s'}}", "ts='%s' msg=x", "%s Europe/Berlin x"})
+    void theOrderOfTheLinesSettlesTheHourThatRepeats(String form) throws Exception {
+        String lines = Stream.of("02:10:00", "02:59:58", "02:00:01", "02:59:59", "02:00:02", "02:40:00", "03:00:00")
+                .map(clock -> form.formatted("2025-10-26 " + clock) + '\n').collect(Collectors.joining());
+
+        assertThat(times(read("Europe/Berlin", lines))).map(time -> time.toString().substring(11, 19))
+                .containsExactly("00:10:00", "00:59:58", "01:00:01", "00:59:59", "01:00:02", "01:40:00", "02:00:00");
     }
 
     @Test
