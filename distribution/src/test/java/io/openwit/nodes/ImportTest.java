@@ -67,6 +67,18 @@ class ImportTest {
     }
 
     @Test
+    void aFileThatHasGrownAddsOnlyItsNewRows() throws Exception {
+        run(write("grows.log", TEXT), "--service", "grows");
+
+        Ended again = run(write("grows.log", TEXT + TEXT), "--service", "grows");
+        Ended resumed = run(write("grows.log", TEXT + TEXT + TEXT), "--service", "grows", "--resume");
+
+        assertThat(again.out()).contains("2,000 accepted, 2,000 duplicate");
+        assertThat(resumed.out()).contains("2,000 accepted, 0 duplicate");
+        awaitRows("logs where service_name = 'grows'", 3 * ROWS);
+    }
+
+    @Test
     void overloadALostAnswerAndARunThatBreaksOffStoreNothingTwice() throws Exception {
         String file = write("faults.log", TEXT);
 

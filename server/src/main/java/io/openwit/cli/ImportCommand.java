@@ -6,6 +6,7 @@ import io.openwit.cli.client.OtlpHttpClientSender;
 import io.openwit.cli.client.TokenOptions;
 import io.openwit.cli.files.ImportFileReader;
 import io.openwit.cli.files.ImportInput;
+import io.openwit.cli.files.ImportJournal;
 import io.openwit.cli.files.ImportUploader;
 import io.openwit.cli.terminal.ProgressBar;
 import io.openwit.disk.BulkReadInputStream;
@@ -13,11 +14,13 @@ import io.openwit.model.Clocks;
 import io.openwit.model.FailureText;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.natives.NativeLibraryDirectory;
 import io.openwit.process.CommandException;
 import io.openwit.process.ExitCode;
 import io.openwit.process.SystemClocks;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -79,6 +82,10 @@ final class ImportCommand extends Subcommand {
                     + " real path; a pipe without timestamps gets a new name.")
     private @Nullable String name;
 
+    @Option(names = "--resume",
+            description = "Skips the rows that earlier imports of the same file have sent to the same URL.")
+    private boolean resumes;
+
     @Mixin
     private TlsOptions tls = new TlsOptions();
 
@@ -95,12 +102,16 @@ final class ImportCommand extends Subcommand {
                 ProgressBar bar = openBar("importing", ProgressBar.Unit.BYTES)) {
             bar.expect(() -> inputs.stream().mapToLong(ImportInput::bytes).sum());
             ImportUploader upload = new ImportUploader(sender, url, owner, zone != null, clocks, this::warn);
-            Thread onSignal = Thread.ofPlatform().unstarted(() -> printLine("interrupted; " + upload.summary()));
+            ImportJournal journal = journal();
+            Thread onSignal = Thread.ofPlatform().unstarted(() -> {
+                journal.stop();
+                printLine("interrupted; " + upload.summary());
+            });
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
                 boolean isWhole = true;
                 for (ImportInput input : inputs) {
-                    isWhole &= send(input, options, upload, bar);
+                    isWhole &= send(input, options, upload, journal, bar);
                 }
                 return isWhole && !upload.hasRejected() ? ExitCode.DONE : ExitCode.FAILED;
             } finally {
@@ -133,26 +144,40 @@ final class ImportCommand extends Subcommand {
         return inputs;
     }
 
-    private OtlpClientTarget target() throws CommandException {
+    private ImportJournal journal() throws CommandException {
+        Optional<Path> directory = NativeLibraryDirectory.userCache().map(cache -> cache.resolve("imports"));
+        if (directory.isEmpty()) {
+            warn("set XDG_CACHE_HOME to a writable directory, or a repeated import may store rows twice");
+        }
+        String destination = address() + '\0' + tenant + '\0' + token.read().orElse("");
+        return new ImportJournal(directory, destination, resumes, () -> Instant.EPOCH.plusNanos(clocks.wallNanos()),
+                this::warn);
+    }
+
+    private String address() throws CommandException {
         Matcher parts = URL.matcher(url);
         if (!parts.matches()) {
             throw CommandException.usage("--url must be http://HOST:PORT or https://HOST:PORT, and may have a path");
         }
         String scheme = Objects.toString(parts.group(1), "http://");
         String port = Objects.toString(parts.group(3), scheme.equals("http://") ? ":80" : ":443");
-        String address = scheme + parts.group(2) + port + Objects.toString(parts.group(4), "");
+        return scheme + parts.group(2) + port + Objects.toString(parts.group(4), "");
+    }
+
+    private OtlpClientTarget target() throws CommandException {
+        String address = address();
         OtlpClientTarget target = checked("--url: ", () -> OtlpClientTarget.of(address, "http"));
         Optional<String> secret = token.read();
         return checked(() -> secret.map(target::withToken).orElse(target)).withTls(tls.read());
     }
 
     /// @return whether the file was read to its end
-    private boolean send(ImportInput input, ImportFileReader.Options options, ImportUploader upload, ProgressBar bar)
-            throws CommandException {
+    private boolean send(ImportInput input, ImportFileReader.Options options, ImportUploader upload,
+            ImportJournal journal, ProgressBar bar) throws CommandException {
         upload.begin(input.label());
         String itsName = Optional.ofNullable(name).or(input::name).orElse("");
         try (InputStream in = input.open()) {
-            ImportFileReader.run(counting(in, bar), itsName, input.written(), options, upload);
+            ImportFileReader.run(counting(in, bar), itsName, input.written(), options, upload, journal);
             return true;
         } catch (IOException e) {
             printError("openwit: " + input.label() + ": " + FailureText.of(e));

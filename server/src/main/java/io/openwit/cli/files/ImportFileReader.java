@@ -63,11 +63,12 @@ public final class ImportFileReader {
         void doubt(long line, ImportTimeWarning timeWarning) throws CommandException;
     }
 
-    private ImportFileReader(InputStream plain, String name, Instant written, Options options, Target target) {
+    private ImportFileReader(InputStream plain, String name, Instant written, Options options, Target target,
+            ImportJournal journal) {
         in = new LookaheadReader(plain);
         this.target = target;
         defaults = new ImportLineDefaultsAdder(options.service, options.zone);
-        packer = new ImportRequestPacker(name, options.signal, target);
+        packer = new ImportRequestPacker(name, options.signal, target, journal);
         isRaw = options.isRaw;
         LinePrefixParser prefixes = new LinePrefixParser(options.zone, written);
         text = new TextLineConverter(prefixes, defaults.serviceMember(), "message", isRaw, packer, target);
@@ -78,10 +79,10 @@ public final class ImportFileReader {
     /// @param name as [ImportInput#name]
     /// @param written as [ImportInput#written]
     /// @throws IOException the file cannot be read to its end; the rows before the fault have been sent
-    public static void run(InputStream raw, String name, Instant written, Options options, Target target)
-            throws IOException, CommandException {
+    public static void run(InputStream raw, String name, Instant written, Options options, Target target,
+            ImportJournal journal) throws IOException, CommandException {
         try (InputStream plain = ImportInput.text(raw)) {
-            ImportFileReader file = new ImportFileReader(plain, name, written, options, target);
+            ImportFileReader file = new ImportFileReader(plain, name, written, options, target, journal);
             try {
                 file.read();
             } catch (IOException e) {
@@ -100,6 +101,7 @@ public final class ImportFileReader {
     }
 
     private void finish() throws IOException, CommandException {
+        packer.endFile();
         text.finishRow();
         containers.finishFile();
         packer.finish();

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Utf8;
 import com.google.common.hash.Hashing;
 import io.openwit.cli.client.ClientExportRequest;
+import io.openwit.cli.files.ImportJournal.Entry;
+import io.openwit.cli.files.ImportJournal.Prefix;
 import io.openwit.columnar.bytes.Slice;
 import io.openwit.encoding.ByteSink;
 import io.openwit.encoding.MalformedRequestException;
@@ -22,6 +24,7 @@ import io.openwit.transcode.ProtobufFieldCursor;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,11 +33,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// Packs the rows of one file into requests, and names each with an `Idempotency-Key`. Not thread-safe.
 ///
-/// The cuts depend only on the rows, so another run makes the same requests. A key covers the file's name and all
-/// requests of its kind so far. Equal rows therefore match only at the same place of the same file.
+/// The cuts depend only on the rows and on the [ImportJournal], so another run makes the same requests, also of a file
+/// that has grown. A key covers the file's name and all requests of its kind so far. Equal rows therefore match only at
+/// the same place of the same file.
 final class ImportRequestPacker {
     /// Half of the lowest limit that a node can have. A change makes a repeated import store its rows again.
     static final int BYTES = 512 << 10;
@@ -44,22 +49,29 @@ final class ImportRequestPacker {
 
     private final Optional<Signal> expected;
     private final ImportFileReader.Target target;
+    private final ImportJournal journal;
     private final Map<Kind, Chunk> open = new LinkedHashMap<>();
+    private boolean hasFileEnded;
 
     private record Kind(Signal signal, boolean isLines) {}
 
     private final class Chunk {
         final ByteArrayOutputStream body = new ByteArrayOutputStream();
         String key = "";
+        long sentRequests;
+
+        /// The bytes of the body that were added before the end of the file.
+        int closedBytes;
 
         /// The line of the file for each position of the body where a log line or an OTLP request begins.
         NavigableMap<Integer, Long> lines = new TreeMap<>();
     }
 
-    ImportRequestPacker(String name, Optional<Signal> expected, ImportFileReader.Target target) {
+    ImportRequestPacker(String name, Optional<Signal> expected, ImportFileReader.Target target, ImportJournal journal) {
         this.name = name;
         this.expected = expected;
         this.target = target;
+        this.journal = journal;
     }
 
     /// @param text has a character for each byte
@@ -83,34 +95,68 @@ final class ImportRequestPacker {
             throw new IOException("line " + line + " has " + kind.signal.label() + ", which --signal does not name");
         }
         Chunk chunk = open.computeIfAbsent(kind, _ -> new Chunk());
-        if (chunk.body.size() + length > BYTES) {
+        while (chunk.body.size() > 0 && chunk.body.size() + length > BYTES) {
             send(kind, chunk);
         }
         chunk.lines.put(chunk.body.size(), line);
         chunk.body.write(bytes, 0, length);
+        chunk.closedBytes += hasFileEnded ? 0 : length;
+    }
+
+    /// Notes that the next rows may be longer when the file has grown, like a stack trace or half a line.
+    void endFile() {
+        hasFileEnded = true;
     }
 
     void finish() throws IOException, CommandException {
         for (Map.Entry<Kind, Chunk> entry : open.entrySet()) {
-            send(entry.getKey(), entry.getValue());
+            while (entry.getValue().body.size() > 0) {
+                send(entry.getKey(), entry.getValue());
+            }
         }
     }
 
+    /// Sends a chunk, or only its start if that was a request of an earlier run.
     private void send(Kind kind, Chunk chunk) throws IOException, CommandException {
         byte[] body = chunk.body.toByteArray();
+        name = name.isEmpty() ? nameOfPipe(kind, body) : name;
+        ImportJournal.Slot slot =
+                new ImportJournal.Slot(name + '\0' + kind.signal.label() + kind.isLines, chunk.sentRequests);
+        Optional<Entry> earlier = journal.find(slot).flatMap(entry -> match(entry, chunk, body));
+        Prefix sent = earlier.map(Entry::whole).orElseGet(() -> prefix(chunk, body, body.length));
         NavigableMap<Integer, Long> lines = chunk.lines;
-        chunk.body.reset();
-        chunk.lines = new TreeMap<>();
-        if (body.length > 0) {
-            name = name.isEmpty() ? nameOfPipe(kind, body) : name;
-            String before = name + '\0' + chunk.key;
-            chunk.key = Hashing.sha256().newHasher().putString(before, UTF_8).putBytes(body).hash().toString();
-            Optional<String> key = Optional.of(ExportRequest.IMPORT + '-' + chunk.key);
-            target.send(
-                    new ClientExportRequest(kind.signal, Optional.empty(), ByteBuffer.wrap(body), false, kind.isLines,
-                            key),
-                    lines);
+        ImportJournal.Request request = () -> target.send(
+                new ClientExportRequest(kind.signal, Optional.empty(),
+                        ByteBuffer.wrap(Arrays.copyOf(body, sent.bytes())), false, kind.isLines,
+                        Optional.of(ExportRequest.IMPORT + '-' + sent.key())),
+                lines.headMap(sent.bytes(), false));
+        if (earlier.isPresent()) {
+            journal.repeat(slot, earlier.get(), request, what -> target.warn(lines.firstEntry().getValue(), what));
+        } else {
+            Prefix closed = chunk.closedBytes == body.length ? sent : prefix(chunk, body, chunk.closedBytes);
+            journal.sendNew(slot, sent, closed, request);
         }
+        chunk.key = sent.key();
+        chunk.sentRequests++;
+        chunk.closedBytes = Math.max(chunk.closedBytes - sent.bytes(), 0);
+        chunk.body.reset();
+        chunk.body.write(body, sent.bytes(), body.length - sent.bytes());
+        chunk.lines = new TreeMap<>();
+        lines.tailMap(sent.bytes()).forEach((position, line) -> chunk.lines.put(position - sent.bytes(), line));
+    }
+
+    /// The part of an earlier request with which the body begins.
+    private Optional<Entry> match(Entry earlier, Chunk chunk, byte[] body) {
+        // If the last row has grown, the node has the other rows, but under another key.
+        return Stream.of(earlier, new Entry(earlier.closed(), earlier.closed(), 0, earlier.isAcknowledged()))
+                .filter(entry -> entry.whole().bytes() > 0 && entry.whole().bytes() <= body.length)
+                .filter(entry -> entry.whole().equals(prefix(chunk, body, entry.whole().bytes())))
+                .findFirst();
+    }
+
+    private Prefix prefix(Chunk chunk, byte[] body, int bytes) {
+        return new Prefix(bytes, Hashing.sha256().newHasher().putString(name + '\0' + chunk.key, UTF_8)
+                .putBytes(body, 0, bytes).hash().toString());
     }
 
     /// Names input that has no path. Equal bytes from two pipes may be different events, such as `backup done` from two

@@ -37,6 +37,12 @@ public final class ImportTarget implements ImportFileReader.Target {
     /// @param step most bytes of a read
     static ImportTarget of(byte[] file, String name, ImportFileReader.Options options, int step)
             throws CommandException {
+        return of(file, name, options, step,
+                new ImportJournal(Optional.empty(), "", false, () -> Instant.EPOCH, _ -> {}));
+    }
+
+    static ImportTarget of(byte[] file, String name, ImportFileReader.Options options, int step, ImportJournal journal)
+            throws CommandException {
         ImportTarget target = new ImportTarget();
         InputStream in = new ByteArrayInputStream(file) {
             @Override
@@ -45,7 +51,7 @@ public final class ImportTarget implements ImportFileReader.Target {
             }
         };
         try {
-            ImportFileReader.run(in, name, Instant.parse("2026-02-10T00:00:00Z"), options, target);
+            ImportFileReader.run(in, name, Instant.parse("2026-02-10T00:00:00Z"), options, target, journal);
         } catch (IOException e) {
             target.faults.add(e.getMessage());
         }
