@@ -5,7 +5,7 @@
 #   ROLE             gateway, ingest or storage
 #   ADDRESS          the IP address on which this node listens
 #   STORAGE_ADDRESS  the IP address of the storage node
-#   POSTGRES_URL     Postgres's connection string, without the password
+#   POSTGRES_URL     Postgres's connection string, with its sslmode and without the password
 #   CONFIG_DIR       the directory with the tokens and certificates
 
 # Storage deletes older rows, and the gateway rejects them.

@@ -19,7 +19,8 @@ secrets:
   clientTokens: {}
   # The token of operators.
   adminToken: ""
-  # postgresql://user:password@host/db. A single node without it runs its embedded Postgres.
+  # postgresql://user:password@host/db?sslmode=verify-full&sslrootcert=system
+  # The string must name its sslmode. A single node without it runs its embedded Postgres.
   postgresUrl: ""
   # Only for a cluster: the token that the nodes show each other, and the secret that signs their gossip.
   nodeToken: ""

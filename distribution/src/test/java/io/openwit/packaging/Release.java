@@ -25,7 +25,7 @@ record Release(String yaml) {
     /// The values that a cluster needs.
     static final String CLUSTER = SINGLE + ",mode=cluster,secrets.nodeToken=token-of-nodes,"
             + "secrets.gossipSecret=0123456789abcdef0123456789abcdef,"
-            + "secrets.postgresUrl=postgresql://openwit:password@db.example/openwit";
+            + "secrets.postgresUrl=postgresql://openwit:password@db.example/openwit?sslmode=prefer";
 
     /// @param values each as for `--set`
     /// @throws IOException Helm refuses the values; the message has its output

@@ -88,8 +88,7 @@ public final class PostgresConnector {
         configureSockets();
         boolean hasMode = properties.containsKey("sslmode");
         PostgresTls.configure(properties);
-        lacksSslMode = !hasMode && "prefer".equals(properties.getProperty("sslmode"))
-                && (properties.containsKey("sslrootcert") || properties.containsKey("sslcert"));
+        lacksSslMode = !hasMode && "prefer".equals(properties.getProperty("sslmode"));
         if (passwordFile.isPresent()) {
             if (!properties.getProperty("password", "").isEmpty()) {
                 throw new PostgresAddressException(
@@ -121,8 +120,13 @@ public final class PostgresConnector {
     }
 
     /// Whether the string names a certificate, but has the default mode, which allows clear text.
-    public boolean lacksSslMode() {
-        return lacksSslMode;
+    public boolean hasCertificateWithoutSslMode() {
+        return lacksSslMode && (properties.containsKey("sslrootcert") || properties.containsKey("sslcert"));
+    }
+
+    /// Whether the default mode allows clear text on the way to another machine.
+    public boolean isRemoteWithoutSslMode() {
+        return lacksSslMode && !servers.stream().allMatch(PostgresHost::isLoopback);
     }
 
     /// Connects to the first server that accepts the login and is of the wanted kind.

@@ -66,6 +66,16 @@ record PostgresHost(String host, int port, String address) {
         }
     }
 
+    /// Whether the connection stays on this machine. A name is not looked up, because its address can change.
+    boolean isLoopback() {
+        String target = address.isEmpty() ? host : address;
+        try {
+            return target.equalsIgnoreCase("localhost") || InetAddress.ofLiteral(target).isLoopbackAddress();
+        } catch (IllegalArgumentException _) {
+            return false; // a name
+        }
+    }
+
     @Override
     public String toString() {
         return port == DEFAULT_PORT ? host : host + ":" + port;

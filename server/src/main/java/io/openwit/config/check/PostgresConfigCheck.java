@@ -1,5 +1,6 @@
 package io.openwit.config.check;
 
+import static io.openwit.gateway.access.AccessSettings.AUTHENTICATION;
 import static io.openwit.keys.NodeSettings.DEPLOYMENT_ROLE;
 import static io.openwit.postgres.PostgresSettings.POSTGRES;
 import static io.openwit.postgres.PostgresSettings.POSTGRES_EMBEDDED;
@@ -44,14 +45,25 @@ public final class PostgresConfigCheck {
                     + "metastore.postgres.password_file needs metastore.postgres.connection_string");
         }
         try {
-            if (connects(config) && address(config).lacksSslMode()) {
-                return Optional.of(config.about(POSTGRES) + " names a certificate, but allows clear text: add"
-                        + " sslmode=verify-full, or sslmode=prefer if you want that");
-            }
-            return Optional.empty();
+            return connects(config) ? sslModeError(config, address(config)) : Optional.empty();
         } catch (PostgresAddressException e) {
             return Optional.of(config.where(POSTGRES) + e.getMessage());
         }
+    }
+
+    /// Postgres holds secrets of the nodes, so a node with TLS or tokens must not allow clear text by default.
+    private static Optional<String> sslModeError(Config config, PostgresConnector address) {
+        if (address.hasCertificateWithoutSslMode()) {
+            return Optional.of(config.about(POSTGRES) + " names a certificate, but allows clear text: add"
+                    + " sslmode=verify-full, or sslmode=prefer if you want that");
+        }
+        boolean isSecured = config.get(AUTHENTICATION) || !TlsConfigCheck.ports(config).isEmpty();
+        if (isSecured && address.isRemoteWithoutSslMode()) {
+            return Optional.of(config.about(POSTGRES) + " allows clear text to another machine, although this node"
+                    + " uses TLS or tokens: add sslmode=verify-full and sslrootcert, or sslmode=prefer if you want"
+                    + " that");
+        }
+        return Optional.empty();
     }
 
     static List<String> warnings(Config config) {

@@ -158,6 +158,26 @@ class ForgottenSwitchCheckTest {
     }
 
     @Test
+    void aNodeWithTlsOrTokensNeedsTheModeOfAPostgresOnAnotherMachine() throws Exception {
+        String key = "metastore.postgres.connection_string=";
+        String[] tls = {"tls.enabled=true", "tls.cert_path=" + node.certificate(), "tls.key_path=" + node.key()};
+        String[] tokens = {AUTHENTICATION + "=true", tokensFile(TOKENS)};
+
+        for (String[] secured : List.of(tls, tokens)) {
+            for (String open : List.of("postgresql://u:hush@a/b", "postgresql://localhost,192.0.2.1/b",
+                    "host=localhost hostaddr=192.0.2.1", "jdbc:postgresql://a/b?ssl=false")) {
+                assertThat(errors(with(secured, key + open))).as(open).singleElement().asString()
+                        .contains("sslmode=verify-full").doesNotContain("hush");
+            }
+            for (String chosen : List.of("postgresql://a/b?sslmode=prefer", "postgresql://a/b?sslrootcert=system",
+                    "postgresql://localhost,127.0.0.2,[::1]/b", "host=a hostaddr=127.0.0.1")) {
+                read(with(secured, key + chosen));
+            }
+        }
+        read(key + "postgresql://a/b");
+    }
+
+    @Test
     void aChangedFileIsCheckedAsAtTheStart() throws Exception {
         Path file = Files.writeString(directory.resolve("openwit.yaml"), "node.id: a\n");
         Config started = CrossKeyChecks.read(Optional.of(file), List.of(), Optional.empty(), _ -> null);
