@@ -63,8 +63,8 @@ public enum Alarm {
             "Repair the cause that the alarm names. See docs/troubleshooting.md#storage-takes-no-rows."),
     CERTIFICATE_ENDING("certificate-ending", WARNING,
             "A certificate expires within 14 days, or has expired. A short-lived certificate gets shorter notice.",
-            "Replace the certificate that the alarm names, which may be that of a CA in the chain. The node reads the"
-                    + " file without a restart. See docs/security.md#tls."),
+            "Replace the certificate that the alarm names, which may be that of a CA in the chain or of its root. The"
+                    + " node reads the file without a restart. See docs/security.md#tls."),
     CERTIFICATE_FILE("certificate-file", WARNING,
             "A changed file with a certificate, a key or CAs has a mistake. The previous content stays in use.",
             "Correct the file that the alarm names."),

@@ -81,11 +81,18 @@ record CertificateChain(List<X509Certificate> certificates) {
         }
     }
 
-    /// Names the certificate that ends first among those that end soon, or have ended. Roots do not count: the other
-    /// side has its own copy.
-    Optional<String> ending(Instant now) {
-        return certificates.stream()
-                .filter(certificate -> isOwn(certificate) || !isRoot(certificate))
+    /// Names the certificate that ends first among those that end soon, or have ended.
+    ///
+    /// Clients such as OpenSSL reject an expired root. Only the root of this chain counts, in its best copy, because
+    /// a bundle of CAs often has expired roots that sign nothing.
+    ///
+    /// @param trusted further CAs, which may include the root
+    Optional<String> ending(Instant now, List<X509Certificate> trusted) {
+        List<X509Certificate> known = Stream.concat(certificates.stream(), trusted.stream()).toList();
+        Optional<X509Certificate> root = of(certificates.getFirst(), known).certificates.stream()
+                .filter(CertificateChain::isRoot)
+                .findFirst();
+        return Stream.concat(certificates.stream().filter(each -> isOwn(each) || !isRoot(each)), root.stream())
                 .filter(certificate -> !now.isBefore(end(certificate).minus(notice(certificate))))
                 .min(Comparator.comparing(CertificateChain::end))
                 .map(certificate -> ending(certificate, now));
@@ -103,6 +110,10 @@ record CertificateChain(List<X509Certificate> certificates) {
         if (isOwn(certificate)) {
             return "the certificate " + (now.isBefore(end) ? "ends at " : "has ended, and clients reject it: ") + end
                     + (subject.isEmpty() ? "" : " (" + subject + ")") + "; put a new one into the file";
+        }
+        if (isRoot(certificate)) {
+            return "its root CA " + subject + (now.isBefore(end) ? " ends at " : " has ended at ") + end
+                    + "; give a new root to all clients and nodes";
         }
         return "the CA certificate " + subject + " in its chain, signed by "
                 + certificate.getIssuerX500Principal().getName() + ", "

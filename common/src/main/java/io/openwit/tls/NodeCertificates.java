@@ -205,7 +205,10 @@ public final class NodeCertificates implements OnDemandStepper {
 
     private void watch(Shown each) {
         CertificateChain chain = each.chain().get();
-        alarm(Alarm.CERTIFICATE_ENDING, each.file(), chain.ending(Instant.ofEpochSecond(0, clocks.wallNanos())));
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        List<X509Certificate> authorities =
+                trusted.values().stream().flatMap(file -> file.authorities().get().stream()).toList();
+        alarm(Alarm.CERTIFICATE_ENDING, each.file(), chain.ending(now, authorities));
         if (shownAsClient.contains(each)) {
             alarm(Alarm.CERTIFICATE_USAGE, each.file(), chain.unfitForClients());
         }

@@ -37,7 +37,7 @@ public record TlsFiles(Optional<Path> certificate, Optional<Path> key, Optional<
 
     /// One line about a certificate of the chain that ends soon, or has ended; empty if there is none.
     public Optional<String> ending(Instant now) {
-        return finding(chain -> chain.ending(now));
+        return finding(chain -> chain.ending(now, List.of()));
     }
 
     /// One line that says why servers refuse the certificate from a client; empty if they do not.

@@ -49,6 +49,7 @@ public final class Authority {
     public Authority(Path directory, String name) throws Exception {
         this.directory = directory;
         root = ca(name).setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+                .notAfter(Instant.now().plus(A_DAY.multipliedBy(3650)))
                 .addExtensionOctetString(Extension.subjectKeyIdentifier.getId(), false,
                         new SubjectKeyIdentifier(keyId).getEncoded())
                 .buildSelfSigned();

@@ -149,6 +149,34 @@ class NodeCertificatesTest {
     }
 
     @Test
+    void onlyTheRootOfTheNodesOwnChainRaisesAnAlarmUntilItIsRenewed() throws Exception {
+        Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
+        Instant longAgo = now.minus(Duration.ofDays(900));
+        X509Bundle root = Authority.ca("ours").notBefore(longAgo).notAfter(now.plus(Duration.ofDays(15)))
+                .buildSelfSigned();
+        // This root has the same name, but has not signed the node's certificate.
+        X509Bundle ended = Authority.ca("ours").notBefore(longAgo).notAfter(now.minusSeconds(1)).buildSelfSigned();
+        X509Bundle own = Authority.leaf("door").notBefore(now).notAfter(now.plus(Duration.ofDays(90)))
+                .buildIssuedBy(root);
+        Signed listener = authority.write("door", own);
+        Files.writeString(listener.certificate(), own.getCertificatePEM());
+        Files.writeString(authority.file(), ended.getCertificatePEM() + root.getCertificatePEM());
+        certificates.server(listener.trusting(authority), ClientCertificates.ASKED);
+        certificates.step();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+
+        clocks.passSeconds(Duration.ofDays(2).toSeconds());
+        certificates.step();
+        assertThat(telemetry.alarms().standing().get("certificate-ending")).contains("root CA CN=ours", "ends at");
+
+        X509Bundle renewed = Authority.ca("ours").keyPair(root.getKeyPair()).notBefore(longAgo)
+                .notAfter(Instant.now().plus(Duration.ofDays(900))).buildSelfSigned();
+        Files.writeString(authority.file(), root.getCertificatePEM() + renewed.getCertificatePEM());
+        pass();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
     void aNewCertificateForSixDaysRaisesNoAlarm() throws Exception {
         Instant now = Instant.ofEpochSecond(0, clocks.wallNanos());
         X509Bundle listener =

@@ -73,7 +73,7 @@ class ManualTest {
         assertThat(Files.readString(Path.of("README.md"))).containsPattern("\nsleep 1 .*\n\\./openwit query ");
     }
 
-    /// No alarm covers a root CA, so it must outlast many of its certificates.
+    /// A new root CA must reach every client, so a root must outlast many of its certificates.
     @Test
     void eachGuideMakesACaForTenYears() throws IOException {
         for (Path page : pages(MANUAL_AND_REFERENCE)) {

@@ -16,6 +16,8 @@ import io.openwit.tls.NodeTls;
 import io.openwit.tls.ServerTls;
 import io.openwit.tls.ServerTls.ClientCertificates;
 import io.openwit.tls.TlsConfigKeys;
+import io.openwit.tls.TlsFiles;
+import io.openwit.tls.TlsSettings;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +41,12 @@ public final class CertificateLoader {
             Optional<ClientTls> toStorage = TlsConfigCheck.isToStorage(config)
                     ? Optional.of(certificates.client(TlsConfigCheck.files(config, HandoffSettings.FLIGHT_TLS)))
                     : Optional.empty();
+            // A node that calls no other node still needs its root CA for the alarm about the root's expiry.
+            TlsFiles roots =
+                    new TlsFiles(Optional.empty(), Optional.empty(), config.get(TlsSettings.TLS_SERVER_AUTHORITIES));
+            if (!ports.isEmpty() && roots.errors().isEmpty()) {
+                var _ = certificates.trustManager(roots);
+            }
             return new NodeTls(certificates, ports, toIngestNodes, toStorage);
         } catch (InvalidConfigFileException e) {
             throw CommandException.usage(String.valueOf(e.getMessage()), e).see("docs/security.md#tls");
