@@ -48,8 +48,11 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
     /// Stamps of the files when they were last read; null after a failure or a request, so that they are read again.
     private @Nullable List<Stamp> read;
 
-    /// Stamps of changed files at the last check. The files are read only if the next check finds the same stamps.
-    private @Nullable List<Stamp> changing;
+    /// Stamps of the files at the last check. Changed files are read only if the next check finds the same stamps.
+    private List<Stamp> seen;
+
+    /// Stamps of the files when they were last replaced by other files, or when a reload was last requested.
+    private List<Stamp> confirmed = List.of();
 
     /// Why the files were last rejected; empty if their content is in force.
     private String error = "";
@@ -64,6 +67,12 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
         /// @param before the content that is in force; empty at the start
         /// @throws InvalidConfigFileException the files have errors; the exception has all of them
         T load(List<byte[]> contents, Optional<T> before) throws InvalidConfigFileException;
+
+        /// Called in place of [#load] if the files were replaced by other files, as a rename does, or if the operator
+        /// has requested the reload, and if the files have not been written since.
+        default T loadConfirmed(List<byte[]> contents, T before) throws InvalidConfigFileException {
+            return load(contents, Optional.of(before));
+        }
     }
 
     /// Attributes of a file that show a change.
@@ -85,7 +94,8 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
         this.files = List.copyOf(files);
         this.loader = loader;
         this.telemetry = telemetry;
-        read = stamps(files);
+        seen = stamps(files);
+        read = seen;
         current = loader.load(contents(files), Optional.empty());
         Duration interval = Duration.ofNanos(CHECK_NANOS);
         checks = Job.every(interval, clocks, this::check).after(interval);
@@ -109,18 +119,22 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
 
     private void check() {
         long requested = ReloadRequests.count();
-        if (requested != requests) {
+        boolean isRequested = requested != requests;
+        if (isRequested) {
             requests = requested;
             read = null;
         }
         try {
             List<Stamp> stamps = stamps(files);
-            if (stamps.equals(read)) {
+            if (isRequested || !keys(stamps).equals(keys(seen))) {
+                confirmed = stamps;
+            }
+            if (!stamps.equals(seen)) {
+                // The files may still be written.
+                seen = stamps;
                 return;
             }
-            if (!stamps.equals(changing)) {
-                // The files may still be written.
-                changing = stamps;
+            if (stamps.equals(read)) {
                 return;
             }
             List<byte[]> contents = contents(files);
@@ -128,7 +142,9 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
                 // A writer has begun since the stamps were taken, so the contents may be incomplete.
                 return;
             }
-            current = loader.load(contents, Optional.of(current));
+            current = stamps.equals(confirmed)
+                    ? loader.loadConfirmed(contents, current)
+                    : loader.load(contents, Optional.of(current));
             read = stamps;
             error = "";
             clearAlarm();
@@ -153,6 +169,10 @@ public final class WatchedConfigFiles<T> implements OnDemandStepper {
 
     private String names() {
         return files.stream().map(Path::toString).collect(Collectors.joining(", "));
+    }
+
+    private static List<Optional<Object>> keys(List<Stamp> stamps) {
+        return stamps.stream().map(stamp -> Optional.<Object>ofNullable(stamp.key())).toList();
     }
 
     private static List<Stamp> stamps(List<Path> files) throws InvalidConfigFileException {

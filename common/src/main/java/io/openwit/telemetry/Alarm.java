@@ -96,10 +96,10 @@ public enum Alarm {
             "Give the named nodes the same files, and restart those that have `restart-needed`. If they differ on"
                     + " purpose, give them different values of `networking.gossip.config_group`, and restart them."),
     CONFIG_FILE("config-file", WARNING,
-            "The configuration file has changed and has a mistake, or the node cannot change its outputs. The previous"
-                    + " rules and outputs stay in use.",
-            "Correct the line or the cause that the alarm names, or restore the file if it is empty, cut off or"
-                    + " missing."),
+            "The configuration file has changed and has a mistake or may be cut off, or the node cannot change its"
+                    + " outputs. The previous rules and outputs stay in use.",
+            "Correct the line or the cause that the alarm names. Restore the file if it is empty, cut off or missing,"
+                    + " and send SIGHUP to the node if the file is complete."),
     CONTROL_WITHOUT_POSTGRES("control-without-postgres", WARNING,
             "This control node cannot reach Postgres. Ingestion goes on, but no control node leads once the lease has"
                     + " ended, so overloaded nodes keep getting work.",

@@ -72,7 +72,7 @@ class ChangingOutputsTest {
                     long heap = 0;
                     for (int n = 1; n <= changes; n++) {
                         int before = acknowledged.get();
-                        Files.writeString(file, version.apply(n));
+                        Files.writeString(file, version.apply(n) + "...\n");
                         if (n == killedAt) {
                             aroundKill.add(least(steady, changing));
                             killAndStart(node);

@@ -28,7 +28,7 @@ class DerivedMetricsTest {
     private Path directory;
 
     private Path file(String yaml) throws IOException {
-        return Files.writeString(directory.resolve("openwit.yaml"), yaml);
+        return Files.writeString(directory.resolve("openwit.yaml"), yaml + "...\n");
     }
 
     private static JsonNode ask(RunningNode node, String sql) throws Exception {

@@ -153,7 +153,7 @@ class OutputListTest {
     }
 
     private Path change(String outputs) throws IOException {
-        return Files.writeString(directory.resolve("openwit.yaml"), outputs);
+        return Files.writeString(directory.resolve("openwit.yaml"), outputs + "\n...\n");
     }
 
     private void sendUntil(Callable<Boolean> condition) {

@@ -114,7 +114,7 @@ class RateLimitedOutputTest {
 
     private Path configure(String keys) throws IOException {
         return Files.writeString(directory.resolve("openwit.yaml"),
-                "outputs: [{name: tempo, otlp: {endpoint: \"%s\", protocol: grpc, timeout: 5m}%s}]\n"
+                "outputs: [{name: tempo, otlp: {endpoint: \"%s\", protocol: grpc, timeout: 5m}%s}]\n...\n"
                         .formatted(backend.url(), keys));
     }
 

@@ -2,7 +2,6 @@ package io.openwit.config.check;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.openwit.config.check.TruncatedConfigCheck.Content;
 import io.openwit.derive.DeriveSettings;
 import io.openwit.gateway.rules.RowRuleSet;
 import io.openwit.gateway.rules.RowRuleSupplier;
@@ -22,18 +21,28 @@ import io.openwit.telemetry.Alarm;
 import io.openwit.telemetry.Telemetry;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// The configuration of a running node, whose file is watched for changes. The rules for rows, the outputs and the
 /// derived metrics follow the file. All other keys keep the values of the start, and the alarm `restart-needed` names
 /// those that differ. Thread-safe.
+///
+/// The beginning of a YAML file is usually valid YAML, so a half-written file looks like an edit that removes
+/// something. A file may therefore remove or alter a value only if it is known to be complete: it ends with [#END], it
+/// has replaced the old file, or the operator has sent SIGHUP.
 public final class ReloadedConfig implements RowRuleSupplier {
     private static final Logger LOG = Logger.getLogger(ReloadedConfig.class.getName());
     private static final String OLD_ROWS = "rules apply on arrival: the backlog for storage and outputs, and all that"
             + " was stored before a rule was added, still have the old values";
+
+    /// The line that ends a document. Source: YAML 1.2, section 9.1.2.
+    private static final String END = "...";
 
     /// The configuration with which the node was started.
     private final Config started;
@@ -41,15 +50,16 @@ public final class ReloadedConfig implements RowRuleSupplier {
     private final Telemetry telemetry;
     private volatile InForce inForce;
 
-    /// @param file the last content without an error; its text is empty until the file has been read here
+    /// @param hasKeys whether the last content without an error sets any key
+    /// @param hasEnd whether that content ends with [#END]; false until the file has been read here
     /// @param config that of the start, with the keys that follow the file
-    private record InForce(Content file, Config config, RowRuleSet rules) {}
+    private record InForce(boolean hasKeys, boolean hasEnd, Config config, RowRuleSet rules) {}
 
     /// @param started the configuration with which the node was started
     public ReloadedConfig(Config started, Telemetry telemetry) {
         this.started = started;
         this.telemetry = telemetry;
-        inForce = new InForce(new Content("", started), started, RowRulesReader.book(started));
+        inForce = new InForce(started.fileHasKeys(), false, started, RowRulesReader.book(started));
         if (RowRulesReader.redaction(started).isOn() && started.get(NodeSettings.DEPLOYMENT_ROLE).hasGateway()) {
             LOG.info(OLD_ROWS); // the node does not know which rules it had before its start
         }
@@ -63,9 +73,8 @@ public final class ReloadedConfig implements RowRuleSupplier {
         Optional<Path> file = started.file().filter(Files::isRegularFile);
         return file.isEmpty()
                 ? Optional.empty()
-                : Optional.of(WatchedConfigFiles.<InForce>open(
-                        Alarm.CONFIG_FILE, List.of(file.get()), (contents, _) -> load(contents.getFirst()), clocks,
-                        telemetry));
+                : Optional.of(WatchedConfigFiles.open(
+                        Alarm.CONFIG_FILE, List.of(file.get()), new FileLoader(), clocks, telemetry));
     }
 
     /// The configuration of the start, with the rules and the outputs of the file.
@@ -78,23 +87,32 @@ public final class ReloadedConfig implements RowRuleSupplier {
         return inForce.rules.of(tenant, signal);
     }
 
-    private InForce load(byte[] bytes) throws InvalidConfigFileException {
+    private InForce apply(byte[] bytes, boolean isConfirmed) throws InvalidConfigFileException {
         InForce before = inForce;
         Config changed = started.withContent(bytes);
-        Content content = new Content(new String(bytes, UTF_8), changed);
-        checkComplete(content);
-        if (RowRulesReader.hidesMore(before.config, changed)
-                && !OutputConfigFactory.entries(changed).containsAll(OutputConfigFactory.entries(before.config))) {
-            // Rules change at once, but an output gets rows for some seconds more, or until its change succeeds.
-            throw new InvalidConfigFileException(started.file().orElseThrow() + ": the edit drops, hashes or redacts"
-                    + " less, and also changes or removes an output, which could still get the values in clear; change"
-                    + " the output first, or restart the node");
-        }
         Config config = before.config.withValuesOf(changed, RowRulesReader.KEYS_OF_RULES::contains)
                 .withValuesOf(changed, DeriveSettings.SECTION.keys()::contains);
         // Outputs that give way to storage must go on until the restart that brings storage.
         if (changed.get(HandoffSettings.HANDOFF_ENABLED).equals(started.get(HandoffSettings.HANDOFF_ENABLED))) {
             config = config.withValuesOf(changed, OutputSettings.OUTPUTS::equals);
+        }
+        boolean hasEnd = hasEnd(new String(bytes, UTF_8));
+        if (before.hasKeys && !changed.fileHasKeys()) {
+            throw rejection("the file has no keys; to remove all rules and outputs, write `normalisation.drop: []`");
+        }
+        if (before.hasEnd && !hasEnd) {
+            throw rejection("the file may be cut off, because it has lost its last line `" + END + "`");
+        }
+        List<String> lost = lostValues(before.config, config);
+        if (!lost.isEmpty() && !hasEnd && !isConfirmed) {
+            throw rejection("the file may be cut off, because it removes or alters " + String.join(", ", lost)
+                    + "; if it is complete, send SIGHUP to the node, or end the file with the line `" + END + "`");
+        }
+        if (RowRulesReader.hidesMore(before.config, changed)
+                && !OutputConfigFactory.entries(changed).containsAll(OutputConfigFactory.entries(before.config))) {
+            // Rules change at once, but an output gets rows for some seconds more, or until its change succeeds.
+            throw rejection("the edit drops, hashes or redacts less, and also changes or removes an output, which could"
+                    + " still get the values in clear; change the output first, or restart the node");
         }
         RowRuleSet rules = RowRulesReader.read(config);
         if (RowRulesReader.hidesMore(changed, before.config)) {
@@ -105,7 +123,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
         } else {
             RowRulesCheck.warnings(changed).forEach(LOG::warning);
         }
-        inForce = new InForce(content, config, rules);
+        inForce = new InForce(changed.fileHasKeys(), hasEnd, config, rules);
         SortedSet<String> others = config.differences(changed);
         if (others.isEmpty()) {
             telemetry.alarms().resolve(Alarm.RESTART_NEEDED);
@@ -116,17 +134,44 @@ public final class ReloadedConfig implements RowRuleSupplier {
         return inForce;
     }
 
-    /// Rejects what a failed or slow writer of the file leaves behind. Without its rules the node would store secrets.
-    private void checkComplete(Content changed) throws InvalidConfigFileException {
-        Path file = started.file().orElseThrow();
-        if (inForce.file.config().fileHasKeys() && !changed.config().fileHasKeys()) {
-            throw new InvalidConfigFileException(
-                    file + ": the file has no keys; to remove all rules and outputs, write `normalisation.drop: []`");
+    /// Whether [#END] is the last line that is neither blank nor a comment.
+    private static boolean hasEnd(String text) {
+        return text.lines()
+                .map(line -> line.replaceFirst("(^|\\s)#.*", "").stripTrailing())
+                .filter(line -> !line.isEmpty())
+                .reduce("", (_, later) -> later)
+                .equals(END);
+    }
+
+    /// The names of the keys that were set, and whose values are removed or altered. A list may gain entries.
+    private static List<String> lostValues(Config before, Config after) {
+        Map<String, Object> values = after.values();
+        return before.written()
+                .filter(setting -> !isKept(setting.value(), values.get(setting.name())))
+                .map(Config.Setting::name)
+                .sorted()
+                .toList();
+    }
+
+    private static boolean isKept(Object before, @Nullable Object after) {
+        return before instanceof Collection<?> entries && after instanceof Collection<?> others
+                ? others.containsAll(entries)
+                : before.equals(after);
+    }
+
+    private InvalidConfigFileException rejection(String reason) {
+        return new InvalidConfigFileException(started.file().orElseThrow() + ": " + reason);
+    }
+
+    private final class FileLoader implements WatchedConfigFiles.Loader<InForce> {
+        @Override
+        public InForce load(List<byte[]> contents, Optional<InForce> before) throws InvalidConfigFileException {
+            return apply(contents.getFirst(), false);
         }
-        Optional<String> sign = TruncatedConfigCheck.sign(inForce.file, changed);
-        if (sign.isPresent()) {
-            throw new InvalidConfigFileException(file + ": the file seems to be cut off: " + sign.get()
-                    + "; if it is complete, end it with the line `" + TruncatedConfigCheck.END + "`");
+
+        @Override
+        public InForce loadConfirmed(List<byte[]> contents, InForce before) throws InvalidConfigFileException {
+            return apply(contents.getFirst(), true);
         }
     }
 }

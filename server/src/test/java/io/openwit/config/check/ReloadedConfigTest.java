@@ -21,6 +21,7 @@ import io.openwit.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,13 @@ class ReloadedConfigTest {
         return reloaded.of(ACME, Signal.LOGS);
     }
 
-    /// Changes the file, and lets the node look at it twice: it waits until the file stays the same.
+    /// Replaces the file by renaming.
+    private void replace(String yaml) throws IOException {
+        Files.move(Files.writeString(directory.resolve("next.yaml"), yaml), file, StandardCopyOption.ATOMIC_MOVE);
+        checkTwice();
+    }
+
+    /// Writes the file in place, and lets the node look at it twice: it waits until the file stays the same.
     private void change(String yaml) throws IOException {
         Files.writeString(file, yaml);
         checkTwice();
@@ -120,7 +127,7 @@ class ReloadedConfigTest {
         change("normalisation:\n  drop: [a]\n  redact:\n    find: [ip]\n");
 
         change("normalisation:\n  drop: [a]\n  redact:\n");
-        assertThat(telemetry.alarms().standing().get("config-file")).contains("redacts less");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("removes or alters normalisation.redact.find");
         change("normalisation.hash_key_file: " + Files.writeString(directory.resolve("key"), "short") + "\n");
         assertThat(telemetry.alarms().standing().get("config-file")).contains(":1: ", "fewer than 16 bytes");
         assertThat(current().normalisation().redaction().isOn()).isTrue();
@@ -169,12 +176,12 @@ class ReloadedConfigTest {
     void aFileWithoutKeysLeavesTheOldRulesInForceAndRaisesAnAlarm(String emptied) throws Exception {
         RowRules before = current();
 
-        change(emptied);
+        replace(emptied);
 
         assertThat(current()).isSameAs(before);
         assertThat(telemetry.alarms().standing().get("config-file")).startsWith(file + ": the file has no keys");
 
-        change("normalisation.drop: []\n");
+        replace("normalisation.drop: []\n");
 
         assertThat(current().normalisation().drop()).isEmpty();
         assertThat(telemetry.alarms().standing()).doesNotContainKey("config-file");
@@ -209,7 +216,7 @@ class ReloadedConfigTest {
 
         assertThat(current().normalisation().drop()).containsExactly("a");
         assertThat(telemetry.alarms().standing().get("config-file"))
-                .startsWith(file + ": the file seems to be cut off");
+                .startsWith(file + ": the file may be cut off");
 
         change(cut + "\n...\n");
 
@@ -218,10 +225,66 @@ class ReloadedConfigTest {
     }
 
     @Test
+    void aFileThatIsCutOffAfterAnyLineKeepsAllRulesAndOutputs() throws Exception {
+        String whole = """
+                admin.port: 1
+                validation.schemas: [{tenant: "*", signal: logs, attributes: {code: int}}]
+                normalisation:
+                  parse: [{where: "service_name = 'a'", format: json}, {pattern: '^(?P<level>[a-z]+)'}]
+                  discard: [{signal: logs, where: "regexp_matches(body, 'a+')"}]
+                  set: [{signal: logs, where: severity > 1, attributes: {team: a, size: {sql: lower(body)}}}]
+                  rename: {a: b}
+                  redact.patterns: {pin: 'pin[0-9]+'}
+                  drop:
+                  - token
+                  - password
+                derive: {spans: {}, counts: [{name: errors, signal: logs, where: severity >= 17}]}
+                outputs:
+                - {name: a, otlp.endpoint: 'http://a.example'}
+                - {name: b, otlp.endpoint: 'http://b.example'}
+                """;
+        startWith(whole);
+        Config before = reloaded.config();
+
+        for (int end = whole.indexOf('\n'); end < whole.length() - 1; end = whole.indexOf('\n', end + 1)) {
+            change(whole.substring(0, end + 1));
+
+            assertThat(reloaded.config().differences(before)).as(whole.substring(0, end)).isEmpty();
+            assertThat(telemetry.alarms().standing()).containsKey("config-file");
+        }
+        change("# moved\n" + whole);
+        assertThat(telemetry.alarms().standing()).isEmpty();
+    }
+
+    @Test
+    void aRequestConfirmsOnlyTheContentThatTheFileHasThen() throws Exception {
+        change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n- c\n");
+        change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n");
+        assertThat(current().normalisation().drop()).containsExactly("a", "b", "c");
+
+        ReloadRequests.add();
+        checkTwice();
+        assertThat(telemetry.alarms().standing()).isEmpty();
+        change("admin.port: 1\nnormalisation.drop:\n- a\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aNewFileThatStillGrowsDoesNotCountAsRenamed() throws Exception {
+        Files.move(Files.writeString(directory.resolve("next.yaml"), ""), file, StandardCopyOption.ATOMIC_MOVE);
+        checkTwice();
+
+        change("admin.port: 1\n");
+
+        assertThat(current().normalisation().drop()).containsExactly("a");
+    }
+
+    @Test
     void aFileWithTheEndOfADocumentHasToKeepIt() throws Exception {
         change("normalisation.drop:\n- a\n- b\n...\n");
 
-        change("normalisation.drop:\n- a\n");
+        replace("normalisation.drop:\n- a\n");
 
         assertThat(current().normalisation().drop()).containsExactly("a", "b");
     }
@@ -231,7 +294,7 @@ class ReloadedConfigTest {
     void anOperatorCanDeleteTheLastRules(String edited) throws Exception {
         change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n");
 
-        change(edited);
+        replace(edited);
 
         assertThat(current().normalisation().drop()).doesNotContain("b");
         assertThat(telemetry.alarms().standing()).doesNotContainKey("config-file");
@@ -272,7 +335,7 @@ class ReloadedConfigTest {
 
         change("# moved\n" + OUTPUT);
         assertThat(outputs()).hasSize(1).isEqualTo(before);
-        change(OUTPUT.replace("one", "other"));
+        replace(OUTPUT.replace("one", "other"));
 
         assertThat(outputs()).hasSize(1).isNotEqualTo(before);
         assertThat(telemetry.alarms().standing()).isEmpty();
@@ -297,10 +360,9 @@ class ReloadedConfigTest {
         change(whole.replace("18\n", ""));
 
         assertThat(outputs()).isEqualTo(before);
-        assertThat(telemetry.alarms().standing().get("config-file")).contains("seems to be cut off");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("may be cut off");
     }
 
-    /// A file that ends before an output may be the operator's removal of that output.
     @Test
     @Tag(Effort.WIDE)
     void aFileThatIsCutOffAtAnyByteOfSamplingOrCountingChangesNeither() throws Exception {
@@ -335,12 +397,12 @@ class ReloadedConfigTest {
     void oneEditCannotRemoveBothAnOutputAndTheRuleThatKeepsSecretsFromIt() throws Exception {
         startWith("normalisation.drop: [password]\n" + OUTPUT);
 
-        change("normalisation.drop: []\n");
+        replace("normalisation.drop: []\n");
         assertThat(current().normalisation().drop()).containsExactly("password");
         assertThat(telemetry.alarms().standing().get("config-file")).contains("change the output first");
 
-        change("normalisation.drop: [password]\noutputs: []\n");
-        change("normalisation.drop: []\n");
+        replace("normalisation.drop: [password]\noutputs: []\n");
+        replace("normalisation.drop: []\n");
         assertThat(current().normalisation().drop()).isEmpty();
         assertThat(outputs()).isEmpty();
     }
