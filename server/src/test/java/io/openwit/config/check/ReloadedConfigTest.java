@@ -127,7 +127,8 @@ class ReloadedConfigTest {
         change("normalisation:\n  drop: [a]\n  redact:\n    find: [ip]\n");
 
         change("normalisation:\n  drop: [a]\n  redact:\n");
-        assertThat(telemetry.alarms().standing().get("config-file")).contains("removes or alters normalisation.redact.find");
+        assertThat(telemetry.alarms().standing().get("config-file"))
+                .contains("removes or alters normalisation.redact.find");
         change("normalisation.hash_key_file: " + Files.writeString(directory.resolve("key"), "short") + "\n");
         assertThat(telemetry.alarms().standing().get("config-file")).contains(":1: ", "fewer than 16 bytes");
         assertThat(current().normalisation().redaction().isOn()).isTrue();
