@@ -61,7 +61,7 @@ class ResourceRoutingConfigCheckTest {
         List<String> all = new ArrayList<>(List.of(
                 "networking.gossip.listen_addr=192.0.2.1:7946",
                 "security.allow_unauthenticated=true",
-                "metastore.postgres.connection_string=postgresql://openwit@192.0.2.2/openwit"));
+                "metastore.postgres.connection_string=postgresql://openwit@192.0.2.2/openwit?sslmode=prefer"));
         all.addAll(List.of(sets));
         return CrossKeyChecks.read(Optional.empty(), all, Optional.empty(), _ -> null);
     }
