@@ -111,6 +111,18 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /// Whether a node is running on a directory; false if its lock cannot be read. Never call this in the process that
+    /// holds the directory, because closing any channel of a file releases the process's lock. Source: fcntl(2).
+    public static boolean isHeld(Path directory) {
+        try (FileChannel file = FileChannel.open(directory.resolve(LOCK), READ)) {
+            return file.tryLock(0, Long.MAX_VALUE, true) == null;
+        } catch (OverlappingFileLockException _) {
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     private static boolean taken(FileChannel file) throws IOException {
         try {
             return file.tryLock() != null;

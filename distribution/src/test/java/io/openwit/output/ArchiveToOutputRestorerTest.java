@@ -466,14 +466,14 @@ class ArchiveToOutputRestorerTest {
     }
 
     @Test
-    void withoutATimeARestoreAsksForWhatTheArchiveHasAndABackfillForAll() throws Exception {
+    void withoutATimeARestoreFromADiskAsksForAllRowsUpToNow() throws Exception {
         append(ACME, "archived");
         archive();
         leaveGap(range("archived", "archived"));
         append(ACME, "waits");
 
         assertThat(restore(1, "--left-out").errors()).contains("has not reached");
-        assertThat(restore(0).out()).contains("note: the archive has not reached");
+        assertThat(restore(1).errors()).contains("missing: the archive has not reached");
         Ended cost = Ended.openwit(dir, "cost", data.toString(), "--from", "2026-11-24 10:00:01");
         assertThat(cost.out()).contains("the archive has no rows in this time range", "has not reached");
     }

@@ -18,6 +18,7 @@ import io.openwit.handoff.resend.ResendTarget;
 import io.openwit.model.Clocks;
 import io.openwit.model.CountText;
 import io.openwit.model.MalformedBatchException;
+import io.openwit.process.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -116,8 +117,7 @@ public final class ArchiveRestore {
             throws IOException, InterruptedException {
         try (ResendCheckpoint answered = ResendCheckpoint.open(disk, state, address.toString())) {
             // A bucket refills storage after its node was lost, so it has no rows up to now.
-            RestoreResult result =
-                    run(resends.apply(answered), archive instanceof ScannedArchive.OnDisk && part.hasBeginning());
+            RestoreResult result = run(resends.apply(answered), false);
             answered.remove();
             return result;
         }
@@ -125,11 +125,13 @@ public final class ArchiveRestore {
 
     /// Sends the batches, and waits for the answers.
     ///
-    /// @param endsNow whether a range without an end reaches up to now; otherwise it ends with the archive
-    public RestoreResult run(Resend resend, boolean endsNow) throws IOException, InterruptedException {
-        boolean asksForEnd = endsNow || part.toArrivalNanos() != Long.MAX_VALUE;
+    /// @param bucketEndsNow whether a range without an end reaches up to now in a bucket, as it always does on a disk;
+    ///     otherwise the range ends with the bucket's last row
+    public RestoreResult run(Resend resend, boolean bucketEndsNow) throws IOException, InterruptedException {
+        boolean asksForEnd =
+                archive instanceof ScannedArchive.OnDisk || bucketEndsNow || part.toArrivalNanos() != Long.MAX_VALUE;
         MissingTimes times = new MissingTimes(archive, part,
-                asksForEnd && archive instanceof ScannedArchive.OnDisk ? awaitArchive() : expectedNanos());
+                archive instanceof ScannedArchive.OnDisk own ? awaitArchive(own) : expectedNanos());
         ResendProgress counts = resend.run(loop -> read(times, loop));
         List<String> missing = new ArrayList<>(times.skipped());
         times.deleted().ifPresent(missing::addFirst);
@@ -145,16 +147,21 @@ public final class ArchiveRestore {
         return part.fromArrivalNanos() < expected ? expected : clocks.wallNanos();
     }
 
-    /// Gives a healthy archive the time to take the batches that have arrived so far.
+    /// Waits until the archive has the batches that have arrived so far, or has stood still for its usual delay.
     ///
     /// @return the time of the call
-    private long awaitArchive() throws IOException, InterruptedException {
+    private long awaitArchive(ScannedArchive.OnDisk own) throws IOException, InterruptedException {
         long now = clocks.wallNanos();
-        for (long polls = archive.delay().dividedBy(POLL_INTERVAL); polls > 0; polls--) {
-            long lacked = archive.firstUnarchived().orElse(Long.MAX_VALUE);
-            if (lacked >= Math.min(now, part.toArrivalNanos()) || lacked < now - archive.delay().toNanos()) {
+        long lackedBefore = Long.MIN_VALUE;
+        long idlePolls = 0;
+        while (idlePolls < own.delay().dividedBy(POLL_INTERVAL)) {
+            long lacked = own.firstUnarchived().orElse(Long.MAX_VALUE);
+            if (lacked >= Math.min(now, part.toArrivalNanos())
+                    || lacked < now - own.delay().toNanos() && !DataDirectory.isHeld(own.reader().dataDirectory())) {
                 break;
             }
+            idlePolls = lacked > lackedBefore ? 0 : idlePolls + 1;
+            lackedBefore = Math.max(lackedBefore, lacked);
             Thread.sleep(POLL_INTERVAL);
         }
         return now;

@@ -129,8 +129,10 @@ public final class ArchiveToOutputRestorer {
             Optional<ResendCheckpoint> opened = Optional.ofNullable(answered);
             OutputRestoreScope scope =
                     new OutputRestoreScope(request, notes, opened.filter(_ -> request.isDryRun), random, pool);
+            // A bucket cannot tell idle nodes from slow ones, so only `--from` makes it reach up to now.
+            boolean bucketEndsNow = request.part.fromArrivalNanos() != Long.MIN_VALUE;
             RestoreResult restored = new ArchiveRestore(archive, request.part, scope, to, clocks)
-                    .run(listener.begin(opened.filter(_ -> fillsGaps), notes.gaps().gaps().size()), endsNow());
+                    .run(listener.begin(opened.filter(_ -> fillsGaps), notes.gaps().gaps().size()), bucketEndsNow);
             if (gapsOnly) {
                 // Only the times of the gaps are asked for, and their review says what the archive lacks of them.
                 restored = new RestoreResult(restored.counts(), List.of(), Optional.empty(), restored.isUnmatched());
@@ -144,13 +146,6 @@ public final class ArchiveToOutputRestorer {
             }
             return new Result(restored.lacking(damages), scope.found(), gaps);
         }
-    }
-
-    /// A bucket cannot tell idle nodes from slow ones, so only `--from` makes it reach up to now.
-    private boolean endsNow() {
-        return archive instanceof ScannedArchive.OnDisk
-                ? request.part.hasBeginning() || request.isLeftOut()
-                : request.part.fromArrivalNanos() != Long.MIN_VALUE;
     }
 
     private Path usualState(boolean ofGaps) {

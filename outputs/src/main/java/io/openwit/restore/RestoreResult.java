@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /// How a restore has ended.
 ///
 /// @param missing one line for each time that was asked for, and that the archive lacks
-/// @param notAsked a line about the rows after the end of the archive, if the restore has asked only for what it has
+/// @param notAsked a line about the rows after the end of a bucket, if the restore has asked only for what it has
 /// @param isUnmatched whether the archive has no batch of the selected day, tenant, signal and time
 public record RestoreResult(ResendProgress counts, List<String> missing, Optional<String> notAsked,
         boolean isUnmatched) {

@@ -4,6 +4,7 @@ import static io.openwit.archive.SmallArchives.large;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.opentelemetry.api.OpenTelemetry;
 import io.openwit.archive.scan.ArchiveScan;
@@ -28,8 +29,10 @@ import io.openwit.model.Clocks;
 import io.openwit.model.GatewayBatchName;
 import io.openwit.model.Signal;
 import io.openwit.model.TenantId;
+import io.openwit.process.DataDirectory;
 import io.openwit.restore.ArchiveRestore;
 import io.openwit.restore.RestoreBatchFilter;
+import io.openwit.restore.RestoreResult;
 import io.openwit.stepper.BacklogPool;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.testing.Effort;
@@ -46,6 +49,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.arrow.flight.CallStatus;
 import org.junit.jupiter.api.AfterEach;
@@ -116,6 +120,41 @@ class ArchiveFilesTest {
         assertThat(list(part("2026-11-24", BETA, Signal.METRICS))).hasSize(1);
         assertThat(list(part("2026-11-24", BETA, Signal.LOGS))).isEmpty();
         assertThat(damages).isEmpty();
+    }
+
+    @Test
+    void aRestoreWithoutATimeIsIncompleteWhileTheArchiveLacksTheNewestRows() throws Exception {
+        wal.append(TestBatches.logs(ACME, "archived"));
+        drain();
+        wal.append(TestBatches.logs(ACME, "waits"));
+        clocks.advanceMillis(30_000);
+
+        try (FakeStorage storage = new FakeStorage(0)) {
+            RestoreResult result = resultOfRestore(storage, ArchiveSelection.ALL, PER_BATCH);
+
+            assertThat(result.isComplete()).isFalse();
+            assertThat(result.missing()).singleElement().asString().contains("has not reached");
+        }
+    }
+
+    @Test
+    void aRestoreWaitsForTheArchiveOfARunningNodeThatIsFarBehind() throws Exception {
+        wal.append(TestBatches.logs(ACME, "archived"));
+        drain();
+        wal.append(TestBatches.logs(ACME, "waits"));
+        clocks.advanceMillis(30_000);
+
+        try (FakeStorage storage = new FakeStorage(0); DataDirectory _ = DataDirectory.open(data)) {
+            FutureTask<RestoreResult> restore =
+                    new FutureTask<>(() -> resultOfRestore(storage, ArchiveSelection.ALL, PER_BATCH));
+            Thread thread = Thread.ofPlatform().start(restore);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> restore.isDone() || thread.getState() == Thread.State.TIMED_WAITING);
+            drain();
+
+            assertThat(restore.get().isComplete()).isTrue();
+            assertThat(storage.received()).flatMap(Received::texts).containsExactly("archived", "waits");
+        }
     }
 
     @Test
@@ -549,6 +588,11 @@ class ArchiveFilesTest {
 
     private ResendProgress restore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
             throws Exception {
+        return resultOfRestore(storage, selection, acknowledge).counts();
+    }
+
+    private RestoreResult resultOfRestore(FakeStorage storage, ArchiveSelection selection, Acknowledge acknowledge)
+            throws Exception {
         HandoffConfig config = new HandoffConfig(
                 new FlightEndpoint("127.0.0.1", storage.port()), Optional.empty(), acknowledge, 2, maxInFlightBytes,
                 Duration.ofSeconds(3),
@@ -559,7 +603,7 @@ class ArchiveFilesTest {
         return restore.toStorage(config.endpoint(), new FileSystemDisk(), state(), answered -> {
             resumed = answered.size();
             return new Resend(Optional.of(answered), new HeardLines(unsent, refusals));
-        }).counts();
+        });
     }
 
     private List<Path> streams() throws IOException {
