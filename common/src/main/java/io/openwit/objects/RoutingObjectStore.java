@@ -25,6 +25,9 @@ public final class RoutingObjectStore implements ObjectStore {
     /// The directories whose probe has not passed, each with the name of the probe.
     private final Map<ObjectUrl, String> unproven = new ConcurrentHashMap<>();
 
+    /// The directories of [#requireMarker], each with its marker.
+    private final Map<ObjectUrl, ObjectUrl> markers = new ConcurrentHashMap<>();
+
     /// Held while a probe is repeated.
     private final ReentrantLock probing = new ReentrantLock(true);
 
@@ -41,6 +44,12 @@ public final class RoutingObjectStore implements ObjectStore {
     /// Empty if the keys for buckets come from the SDK's usual sources.
     public Optional<AwsKeyFile> keyFile() {
         return buckets.keyFile();
+    }
+
+    /// Makes each call below a `file://` directory fail while a file is missing. Without its volume, a mount point is
+    /// an empty directory of the local disk, in which every call would succeed.
+    public void requireMarker(ObjectUrl directory, ObjectUrl marker) {
+        markers.put(directory, marker);
     }
 
     @Override
@@ -119,12 +128,28 @@ public final class RoutingObjectStore implements ObjectStore {
     private <T> T call(String operation, ObjectUrl url, Call<T> call) throws IOException {
         String result = "ok";
         try {
-            return call.run(url.isFile() ? directories : buckets);
+            checkMounted(url);
+            T answer = call.run(url.isFile() ? directories : buckets);
+            // The mount may have been lost during the call. A reader already has its file open, and has to close it.
+            if (!(answer instanceof InputStream)) {
+                checkMounted(url);
+            }
+            return answer;
         } catch (IOException e) {
             result = e instanceof NoSuchFileException ? "missing" : "failed";
             throw e;
         } finally {
             metrics.objectRequests.labelValues(operation, result).inc();
+        }
+    }
+
+    private void checkMounted(ObjectUrl url) throws IOException {
+        for (Map.Entry<ObjectUrl, ObjectUrl> each : markers.entrySet()) {
+            if ((each.getKey().equals(url) || each.getKey().contains(url))
+                    && directories.size(each.getValue()).isEmpty()) {
+                throw new IOException(each.getValue() + " is missing; mount the volume, or create that file if you"
+                        + " have emptied or replaced the volume");
+            }
         }
     }
 

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.openwit.disk.FileSystemDisk;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.SharedS3;
 import io.openwit.process.CommandException;
@@ -98,6 +99,29 @@ class CopyUpkeepTest {
             }
         }
         return contents;
+    }
+
+    @Test
+    void aDirectoryThatHasLostItsMountTakesNoRowsEvenAfterARestart() throws Exception {
+        Path mount = directory.resolve("mount");
+        Map<String, String> settings = nodes.settings("n1");
+        settings.put(URL, "file://" + mount + "/wal");
+        try (NodeInJvm node = nodes.start(settings)) {
+            nodes.send(node, 1);
+            byte[] logs = Otlp.logs("late", 0, ROWS);
+
+            Path volume = Files.move(mount, directory.resolve("volume"));
+            assertThat(Otlp.post(node, "logs", logs).statusCode()).isNotEqualTo(200);
+            CopiedNodes.awaitAlarm(node, "wal-copy-failing", "mount the volume");
+            node.stop();
+            new FileSystemDisk().deleteTree(mount);
+            node.startAgain();
+            assertThat(Otlp.post(node, "logs", logs).statusCode()).isNotEqualTo(200);
+            assertThat(mount).doesNotExist();
+
+            Files.move(volume, mount);
+            CopiedNodes.sendUntilAccepted(node, logs);
+        }
     }
 
     @Test

@@ -1,6 +1,10 @@
 package io.openwit.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.config.check.LakeConfigCheck;
+import io.openwit.disk.Disk;
+import io.openwit.disk.FileSystemDisk;
 import io.openwit.disk.OtherUsers;
 import io.openwit.erase.BucketErasureRecords;
 import io.openwit.keys.ConfigKey;
@@ -8,6 +12,7 @@ import io.openwit.keys.NodeSettings;
 import io.openwit.objects.AwsKeyFile;
 import io.openwit.objects.ObjectStore;
 import io.openwit.objects.ObjectStoreRejectedException;
+import io.openwit.objects.ObjectUploadBody;
 import io.openwit.objects.ObjectUrl;
 import io.openwit.objects.RoutingObjectStore;
 import io.openwit.process.CommandException;
@@ -18,12 +23,16 @@ import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The buckets and directories of objects that the components of this process share.
 final class ObjectStoreComponent {
     private static final Logger LOG = Logger.getLogger(ObjectStoreComponent.class.getName());
+
+    /// An empty file at the top of a `file://` directory, which shows that its volume is mounted.
+    private static final String MARKER = ".openwit-volume";
 
     private final Wiring wiring;
 
@@ -47,6 +56,10 @@ final class ObjectStoreComponent {
         try {
             if (url.isFile()) {
                 excludeOtherUsers(key, Path.of("/", url.key()));
+                // The publisher of the lake looks for its tables instead.
+                if (!key.equals(LakeSettings.LAKE_WAREHOUSE)) {
+                    requireMount(store, url);
+                }
             } else if (!watchesKeys && store.keyFile().isPresent()) {
                 watchKeys(store.keyFile().get());
             }
@@ -58,6 +71,23 @@ final class ObjectStoreComponent {
             LOG.warning("the node starts although " + key.name() + " is out of reach: " + e.getMessage());
         }
         return store;
+    }
+
+    /// Writes the marker only at the first use of a directory, because a later start may lack the mount too.
+    private void requireMount(RoutingObjectStore objects, ObjectUrl directory) throws IOException {
+        Disk disk = new FileSystemDisk();
+        Path records = wiring.directory().resolve("buckets");
+        Path record = records.resolve("marked-" + UUID.nameUUIDFromBytes(directory.key().getBytes(UTF_8)));
+        ObjectUrl marker = directory.resolve(MARKER);
+        boolean isFirstUse = !disk.exists(record);
+        if (isFirstUse) {
+            objects.put(marker, ObjectUploadBody.of(new byte[0]));
+        }
+        objects.requireMarker(directory, marker);
+        if (isFirstUse) {
+            disk.createDirectories(records);
+            disk.replace(record, UTF_8.encode(directory + "\n"));
+        }
     }
 
     private void excludeOtherUsers(ConfigKey<Optional<ObjectUrl>> key, Path directory) throws IOException {
