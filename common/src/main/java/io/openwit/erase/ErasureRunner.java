@@ -81,6 +81,8 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
     private final AtomicLong changes = new AtomicLong();
     private volatile Optional<Intake> intake = Optional.empty();
 
+    private volatile boolean mayBeIncomplete;
+
     /// The tenant whose order is being recorded.
     private volatile @Nullable TenantId ordering;
 
@@ -344,6 +346,15 @@ public final class ErasureRunner implements ErasedTenants, OnDemandStepper {
             guard.note(batch);
             return !isLeavingStorage(tenant);
         }
+    }
+
+    @Override
+    public boolean mayBeIncomplete() {
+        return mayBeIncomplete;
+    }
+
+    public void setMayBeIncomplete(boolean value) {
+        mayBeIncomplete = value;
     }
 
     @Override

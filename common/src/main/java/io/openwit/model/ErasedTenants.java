@@ -58,6 +58,12 @@ public interface ErasedTenants {
         return !isLeavingStorage(tenant);
     }
 
+    /// Whether the data directory may be a copy from before an erasure, so that [#covers] may miss batches of earlier
+    /// starts.
+    default boolean mayBeIncomplete() {
+        return false;
+    }
+
     /// A number that rises after [#covers] has become true for further batches.
     long changes();
 }

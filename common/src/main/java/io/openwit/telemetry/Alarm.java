@@ -143,7 +143,8 @@ public enum Alarm {
                     + " the cause, and restart the node."),
     ERASURE_UNFINISHED("erasure-unfinished", WARNING,
             "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
-                    + " has a damaged file.",
+                    + " has a damaged file. Or the node has not yet confirmed that it has all erasures that its buckets"
+                    + " record, so its outputs withhold the rows from before its start.",
             "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself. See"
                     + " docs/recovery.md#erase-a-tenant."),
     FINGERPRINT_KEY_CHANGED("fingerprint-key-changed", WARNING,

@@ -430,6 +430,56 @@ class EraseTest {
     }
 
     @Test
+    void aSnapshotSendsNoEarlierRowToAnOutputUntilItHasReadTheErasuresInItsBucket() throws Exception {
+        try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
+            Path data = directory.resolve("data");
+            Path bucket = directory.resolve("bucket");
+            Map<String, String> settings = Shape.common(data, "n1");
+            settings.put("archive.url", "file://" + bucket);
+            settings.put("outputs", "[{name: cloud, otlp: {endpoint: \"" + backend.url() + "\"}}]");
+            settings.put("shutdown.timeout_ms", "500");
+            backend.answerWith(_ -> Answer.unavailable());
+            NodeInJvm node = NodeInJvm.start(directory, "standalone", settings);
+            nodes.add(node);
+            send(node, "acme", MARKER, 0, 1);
+            send(node, "other", "other", 1, 1);
+            node.stop();
+            copy(data, directory.resolve("snapshot"));
+            node.startAgain();
+            erase(node, "--tenant", "acme", "--yes", "--wait", "0");
+            await().atMost(LIMIT).until(() -> !filesWith(bucket.resolve("erasures"), "openwit erasure").isEmpty());
+            node.stop();
+            Path note = filesWith(bucket.resolve("erasures"), "openwit erasure").getFirst();
+            byte[] content = Files.readAllBytes(note);
+            Files.writeString(note, "unreadable");
+            backend.answerWith(_ -> Answer.ok());
+
+            restore(node, directory.resolve("snapshot"), "restored", false);
+            send(node, "other", "other", 2, 1);
+            await().atMost(LIMIT).until(() -> !backend.takenBodies().isEmpty()
+                    || node.admin("/health/ready").contains("cannot be read"));
+            assertThat(backend.takenBodies()).isEmpty();
+
+            Files.write(note, content);
+            await().atMost(LIMIT).until(() -> node.admin("/health/ready").contains("tenant acme was erased at"));
+            assertThat(backend.takenBodies()).isEmpty();
+
+            erase(node, "--tenant", "acme", "--yes", "--wait", "0");
+            await().atMost(LIMIT).until(() -> backend.takenBodies().contains("row 2"));
+            assertThat(backend.takenBodies()).containsExactlyInAnyOrder("row 1", "row 2");
+
+            // An output without a backlog does not depend on the bucket.
+            node.awaitDone("output:cloud", LIMIT);
+            node.stop();
+            Files.move(bucket, directory.resolve("unmounted"));
+            node.startAgain();
+            send(node, "other", "other", 3, 1);
+            await().atMost(LIMIT).until(() -> backend.takenBodies().contains("row 3")
+                    && node.admin("/health/ready").contains("the erasures in"));
+        }
+    }
+
+    @Test
     void aReplacementOnAnEmptyDiskRecoversNoRowOfAnUnfinishedErasure() throws Exception {
         try (FakeBackend backend = FakeBackend.of(Protocol.HTTP)) {
             Path copy = directory.resolve("copy");

@@ -191,6 +191,8 @@ final class RunningOutput {
         HandoffDeliveryContext<D> delivery = new HandoffDeliveryContext<>(
                 follower, recipient, Handoff.MAX_WINDOW, refused.letters(), context.deadLetters.writer(),
                 wiring.clocks(), wiring.randomOfOneThread(), wiring.telemetry());
+        // A backend cannot give back the rows of an erased tenant.
+        delivery.withhold(batch -> batch.epoch() < context.node.epoch() && follower.erased().mayBeIncomplete());
         if (wiring.get(ArchiveSettings.ARCHIVE_ENABLED)) {
             delivery.noteIn(new SentRecordDirectory(
                     context.disk, wiring.directory().resolve("archive"), recordOwner, wiring.random()));

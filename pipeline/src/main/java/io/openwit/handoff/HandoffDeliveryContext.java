@@ -10,6 +10,7 @@ import io.openwit.handoff.select.RowChoice;
 import io.openwit.handoff.select.RowChooser;
 import io.openwit.handoff.sent.SentRecordStore;
 import io.openwit.model.BatchHeader;
+import io.openwit.model.BatchId;
 import io.openwit.model.Clocks;
 import io.openwit.model.Signal;
 import io.openwit.stepper.Wakeup;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +75,8 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
     /// No batch from this position on passes the gate.
     volatile long endBytes = Long.MAX_VALUE;
 
+    private Predicate<BatchId> isWithheld = _ -> false;
+
     /// @param follower of the WAL, with rows; owned by this from now on
     /// @param maxBatches the size of the window
     /// @param deadLetterThreads write the dead letters, which waits for the disk several times
@@ -106,13 +110,26 @@ public final class HandoffDeliveryContext<D extends BatchDelivery> {
 
     /// Reads the next new batch. The caller passes it to [#enter].
     ///
-    /// @return null if there is none yet, if the window is full, or if the gate holds the batch
+    /// @return null if there is none yet, if the window is full, or if the batch is withheld or at the gate
     /// @throws IOException the WAL cannot be read; the call may be repeated
     public @Nullable Frame next() throws IOException {
         if (window.full()) {
             return null;
         }
-        return gate == null ? reader.next(recipient::takes) : nextThrough(gate);
+        WalPosition before = reader.readTo();
+        Frame frame = gate == null ? reader.next(recipient::takes) : nextThrough(gate);
+        if (frame != null && isWithheld.test(frame.id()) && recipient.takes(frame)) {
+            heldNanos = frame.arrivalNanos();
+            reader.putBack(frame, before);
+            return null;
+        }
+        return frame;
+    }
+
+    /// Keeps a new batch, and all batches behind it, in the WAL while a condition holds. Call this before the first
+    /// step.
+    public void withhold(Predicate<BatchId> condition) {
+        isWithheld = condition;
     }
 
     private @Nullable Frame nextThrough(HandoffGate through) throws IOException {

@@ -14,6 +14,7 @@ import io.openwit.erase.ErasureBucket.Kind;
 import io.openwit.erase.ErasureBucketHistory;
 import io.openwit.erase.ErasureRunner;
 import io.openwit.ingest.IngestSettings;
+import io.openwit.job.Job;
 import io.openwit.keys.Config;
 import io.openwit.keys.ConfigKey;
 import io.openwit.keys.NodeSettings;
@@ -24,6 +25,7 @@ import io.openwit.process.CommandException;
 import io.openwit.process.Wiring;
 import io.openwit.storage.config.LakeSettings;
 import io.openwit.storage.lake.LakeConfig;
+import io.openwit.telemetry.Alarm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,11 +43,13 @@ import java.util.stream.Stream;
 public final class BucketErasureCoordinator {
     private static final Logger LOG = Logger.getLogger(BucketErasureCoordinator.class.getName());
 
-    /// How long a start waits for the notes of a bucket, before it goes on without them.
+    /// How long a start waits for the notes of a bucket, before it goes on and reads them in the background.
     private static final Duration USUAL_WAIT = Duration.ofSeconds(3);
 
     /// The same for the first start of a restored backup, which then fails.
     private static final Duration RESTORED_WAIT = Duration.ofMinutes(5);
+
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(2);
 
     private final Wiring wiring;
     private final Disk disk = new FileSystemDisk();
@@ -115,6 +119,9 @@ public final class BucketErasureCoordinator {
 
     /// Repeats the erasures that a restored backup lacks. Call this before the WAL is opened.
     ///
+    /// A snapshot of the disk looks like the disk itself, so every start reads the notes. If a bucket does not answer,
+    /// the node starts, and its outputs withhold the batches of earlier starts until the notes are read.
+    ///
     /// @throws CommandException the node would send erased rows out, and cannot delete them without later ones
     public void applyNotes() throws CommandException, IOException, InterruptedException {
         boolean isRestored = RestoredBackupPreparer.isFirstStart(disk, data);
@@ -123,13 +130,46 @@ public final class BucketErasureCoordinator {
                 if (isRestored) {
                     erasures.repeat(note.erasure(), notes.node());
                 } else if (!erasures.hasOrderAfter(note.erasure())) {
-                    throw CommandException.usage("the node does not start: tenant " + note.erasure().tenant()
-                            + " was erased at " + note.erasure().ordered() + ", but " + data + " is a copy from before"
-                            + " that, and may have later rows too: start it with --isolated and erase the tenant"
-                            + " again; to keep the tenant's rows, delete " + note.url());
+                    throw CommandException
+                            .usage("the node does not start: " + describe(note, "start it with --isolated and erase"));
                 }
             }
         }
+        if (erasures.mayBeIncomplete()) {
+            wiring.loops().start("erasure-notes", Job.every(RETRY_PAUSE, wiring.clocks(), this::checkNotes).alarm(
+                    wiring.telemetry().alarms(), Alarm.ERASURE_UNFINISHED, "", 1,
+                    e -> "the outputs withhold the rows from before this start, because " + e.getMessage()));
+        }
+    }
+
+    private void checkNotes() throws IOException {
+        if (!erasures.mayBeIncomplete()) {
+            return;
+        }
+        for (BucketErasureRecords notes : buckets.notes()) {
+            List<Note> unknown;
+            try {
+                unknown = notes.readUnknown(erasures);
+            } catch (IOException e) {
+                throw new IOException(unreadable(notes, FailureText.of(e)), e);
+            }
+            for (Note note : unknown) {
+                if (!erasures.hasOrderAfter(note.erasure())) {
+                    throw new IOException(describe(note, "erase"));
+                }
+            }
+        }
+        erasures.setMayBeIncomplete(false);
+    }
+
+    private String describe(Note note, String howToErase) {
+        return "tenant " + note.erasure().tenant() + " was erased at " + note.erasure().ordered() + ", but " + data
+                + " is a copy from before that, and may have later rows too: " + howToErase + " the tenant again; to"
+                + " keep the tenant's rows, delete " + note.url();
+    }
+
+    private static String unreadable(BucketErasureRecords notes, String reason) {
+        return "the erasures in " + notes.directory() + " cannot be read: " + reason;
     }
 
     private List<Note> read(BucketErasureRecords notes, boolean isRestored)
@@ -139,13 +179,13 @@ public final class BucketErasureCoordinator {
         try {
             return task.get((isRestored ? RESTORED_WAIT : USUAL_WAIT).toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            String why = "the erasures in " + notes.directory() + " cannot be read: "
-                    + (e.getCause() == null ? "no answer" : FailureText.of(e));
+            String why = unreadable(notes, e.getCause() == null ? "no answer" : FailureText.of(e));
             if (isRestored) {
                 throw CommandException.failed("a restored backup does not start while " + why + "; try again, or"
                         + " start it once with --isolated and erase the tenants again that were erased since", e);
             }
             LOG.warning("the node starts although " + why);
+            erasures.setMayBeIncomplete(true);
             return List.of();
         } finally {
             task.cancel(true);
