@@ -1,12 +1,14 @@
 package io.openwit.nodes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.openwit.testing.Effort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
@@ -107,6 +109,28 @@ class BackupUnderLoadTest {
             restore(storage, "storage");
             restore(gateway, "gateway");
             await().atMost(LIMIT).until(() -> ingest.admin("/health/ready").contains("storage-rows-lost"));
+        }
+    }
+
+    @Test
+    void aBackupDoesNotStartBesideItsRunningOriginal() throws Exception {
+        Path data = directory.resolve("data");
+        Path trial = directory.resolve("trial");
+        Map<String, String> settings = Shape.common(data, "n1");
+        Map<String, String> ofTrial = new HashMap<>(settings);
+        ofTrial.put("node.data_dir", trial.toString());
+        try (NodeInJvm original = NodeInJvm.start(directory, "standalone", settings)) {
+            post(original, 0);
+            backUp(data, trial);
+
+            assertThatThrownBy(() -> NodeInJvm.start(directory, "standalone", ofTrial).close())
+                    .hasStackTraceContaining("that node is running on " + data.toRealPath());
+            post(original, ROWS);
+
+            original.stop();
+            try (NodeInJvm restored = NodeInJvm.start(directory, "standalone", ofTrial)) {
+                post(restored, 2 * ROWS);
+            }
         }
     }
 

@@ -85,6 +85,10 @@ public final class NodeRuntime {
         DataDirectory directory = DataDirectory.open(config.get(NodeSettings.DATA_DIR));
         shutdownSteps.add("directory", directory::close);
         RestoredBackupPreparer.prepare(new FileSystemDisk(), directory.path());
+        if (!config.isIsolated()) {
+            RestoredBackupPreparer.refuseBesideOriginal(
+                    new FileSystemDisk(), directory.path(), config.get(NodeSettings.NODE_ID_KEY));
+        }
         StoredNodeId.write(directory.path(), config.get(NodeSettings.NODE_ID_KEY));
         Telemetry counting = new Telemetry(clocks, OpenTelemetry.noop());
         telemetry = counting;

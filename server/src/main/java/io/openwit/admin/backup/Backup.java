@@ -1,5 +1,7 @@
 package io.openwit.admin.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.openwit.derive.DeriveService;
 import io.openwit.disk.Disk;
 import io.openwit.model.Clocks;
@@ -119,6 +121,8 @@ public record Backup(Disk disk, Clocks clocks, boolean acceptsDamage, int maxOpe
         }
         wal.take();
         collector.takeTree(data, path -> isPlain(data.relativize(path).toString()));
+        collector.write(data.resolve(RestoredBackupPreparer.ORIGINAL),
+                staged -> disk.replace(staged, UTF_8.encode(data.toString())));
         new StorageBackup(disk, collector, data.resolve("storage")).take();
         new ArchiveBackup(disk, collector, data.resolve("archive")).take();
         if (!lastStart(data).equals(start)) {

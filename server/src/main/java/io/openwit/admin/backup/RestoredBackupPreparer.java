@@ -3,11 +3,15 @@ package io.openwit.admin.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.openwit.admin.backup.BackupManifest.Entry;
+import io.openwit.config.check.StoredNodeId;
 import io.openwit.disk.Disk;
+import io.openwit.model.NodeId;
+import io.openwit.process.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.logging.Logger;
 
 /// The node's side of backups.
@@ -21,7 +25,28 @@ public final class RestoredBackupPreparer {
     /// Has the [BackupManifest#source] of a restored backup, until a start is about to open its sources.
     private static final String RESTORED = "restored";
 
+    /// Has the path of the backup's data directory, until a start without `--isolated` finds no node running there.
+    static final String ORIGINAL = "original.path";
+
     private RestoredBackupPreparer() {}
+
+    /// Keeps a restored backup from taking the place of its original, if that is running on this machine. Call this
+    /// after [#prepare], and not for an isolated start.
+    ///
+    /// @throws BackupRefusedException the original is running
+    public static void refuseBesideOriginal(Disk disk, Path data, NodeId node) throws IOException {
+        Path file = data.resolve(ORIGINAL);
+        if (!disk.exists(file)) {
+            return;
+        }
+        Path original = Path.of(Files.readString(file));
+        if (StoredNodeId.read(original).equals(Optional.of(node)) && !Files.isSameFile(original, data)
+                && DataDirectory.isHeld(original)) {
+            throw new BackupRefusedException(data + " is a backup of node " + node + ", and that node is running on "
+                    + original + "; stop it first, or rehearse the restore with --isolated");
+        }
+        disk.delete(file);
+    }
 
     /// Prepares a data directory for a start. If it is a backup, it becomes an ordinary data directory. Call this with
     /// the directory's lock, before anything else reads the directory.

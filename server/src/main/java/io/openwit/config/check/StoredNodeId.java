@@ -23,7 +23,7 @@ public final class StoredNodeId {
     private StoredNodeId() {}
 
     /// Empty if the directory is new or unreadable.
-    static Optional<NodeId> read(Path directory) {
+    public static Optional<NodeId> read(Path directory) {
         try {
             return Wal.ownerOf(new FileSystemDisk(), directory.resolve("wal")).or(() -> inFile(directory));
         } catch (IOException e) {
