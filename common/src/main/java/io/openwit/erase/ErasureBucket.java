@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /// A place outside the node's disk to which the node writes rows: a prefix in a bucket, or a directory.
 public record ErasureBucket(Kind kind, String url) {
-    /// Stands for a URL that release 0.3.0 has not recorded.
+    /// Stands for the URL of a used bucket whose file in `DATA_DIR/buckets` is missing or damaged.
     public static final String UNKNOWN = "an unknown URL";
 
     /// What the place holds.

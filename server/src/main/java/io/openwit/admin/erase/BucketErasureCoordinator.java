@@ -87,7 +87,7 @@ public final class BucketErasureCoordinator {
                 .map(url -> new ErasureBucket(kind, String.valueOf(kind == Kind.LAKE ? new LakeConfig(config) : url)));
     }
 
-    /// What release 0.3.0 leaves of the buckets that it has used.
+    /// The buckets that the other files of a data directory show, for a directory without `buckets/id`.
     private List<ErasureBucket> traces() {
         List<ErasureBucket> traces = new ArrayList<>();
         if (disk.exists(data.resolve("storage/published"))) {
