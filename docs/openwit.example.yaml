@@ -692,5 +692,5 @@ shutdown:
   # closing the files may take 5 s more
   #timeout_ms: 20000
   # a stopping node gives up on storage, an output, Postgres or an ingest node that makes no progress for this many
-  # milliseconds; the next start continues from the WAL
+  # milliseconds, but still awaits the answers to OTLP requests in flight; the next start continues from the WAL
   #stall_ms: 3000

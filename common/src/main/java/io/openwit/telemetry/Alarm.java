@@ -164,8 +164,8 @@ public enum Alarm {
             "The node does not accept them.",
             "Upgrade the older of the two nodes."),
     GOSSIP_CLOSED("gossip-closed", WARNING,
-            "The gossip port did not open, so the node belongs to no cluster. Only versions up to 0.11.0 raise this"
-                    + " alarm.",
+            "The gossip port did not open, so the node belongs to no cluster. Only a node that is not yet"
+                    + " upgraded raises this alarm.",
             "Correct what the alarm names, and restart the node."),
     GOSSIP_SECRET_FILE("gossip-secret-file", WARNING,
             "The file of `networking.gossip.secret_file` has changed and holds no valid secret. The previous secret"

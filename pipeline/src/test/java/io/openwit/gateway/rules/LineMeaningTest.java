@@ -51,12 +51,13 @@ class LineMeaningTest extends ShapingFixture {
 
     /// The logger writes Newfoundland's time, or New York's time through a buffer.
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            06:30:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'asctime\\':\\'DAY %s\\'}'}
-            04:57:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'asctime\\':\\'DAY %s\\'}'}
-            04:57:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log_processed':{'level':'error','msg':'m','time':'DAY %s'}}
-            04:59:30 | {'stream':'stdout','@timestamp':'DAYT10:00:00Z','level':'error','msg':'m','time':'DAY %s'}
-            """)
+    @CsvSource(delimiter = '|', quoteCharacter = '`',
+            textBlock = """
+                    06:30:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'asctime\\':\\'DAY %s\\'}'}
+                    04:57:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log':'{\\'level\\':\\'error\\',\\'msg\\':\\'m\\',\\'asctime\\':\\'DAY %s\\'}'}
+                    04:57:00 | {'stream':'stdout','time':'DAYT10:00:00Z','log_processed':{'level':'error','msg':'m','time':'DAY %s'}}
+                    04:59:30 | {'stream':'stdout','@timestamp':'DAYT10:00:00Z','level':'error','msg':'m','time':'DAY %s'}
+                    """)
     void theTimeOfARuntimeWinsOverAnyLocalTimeWhichStaysAnAttribute(String local, String line) throws Exception {
         assertThat(asLineAndAsBody(line.formatted(local)))
                 .allSatisfy(row -> assertThat(row).startsWith("DAYT10:00:00Z 17 m").contains(local));

@@ -129,7 +129,7 @@ public final class AdminClient implements AutoCloseable {
     ///
     /// @param parameters as in a URL
     /// @param isStrict whether the query fails if its answer may be incomplete or wrong. The parameter is always sent,
-    ///     because 0.11.0 has the other default
+    ///     because a node that is not yet upgraded has the other default
     /// @return the node's warning about the result
     public Optional<String> query(String sql, String parameters, boolean isStrict, OutputStream out)
             throws CommandException, InterruptedException {

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// @param sources the rate of each
 /// @param kafkaLag the records of the node's partitions; null if it has none, or if their lag is unknown
 /// @param delivery to storage, or to the outputs on a node without storage
-/// @param gapRows at most this many rows lie in the gaps of the node's outputs; 0 from releases up to 0.11.0
-/// @param outputRows at most this many rows wait for any one output; 0 from releases up to 0.11.0
+/// @param gapRows at most this many rows lie in the gaps of the node's outputs; 0 if its report lacks the field
+/// @param outputRows at most this many rows wait for any one output; 0 if its report lacks the field
 public record FlowSummary(
         FlowPageResponse.@Nullable Judgement trouble, Map<String, Double> sources, int kafkaPartitions,
         @Nullable Long kafkaLag, @Nullable Double walRate, @Nullable Backlog delivery, @Nullable Backlog postgres,
