@@ -329,6 +329,8 @@ class MessageSizeTest {
         scope.addSpansBuilder()
                 .setTraceId(TRACE)
                 .setSpanId(SPAN)
+                .setStartTimeUnixNano(FakeClocks.START_NANOS)
+                .setEndTimeUnixNano(FakeClocks.START_NANOS)
                 .addAttributes(entry("one", noise(MIB)))
                 .addAttributes(entry("other", noise(MIB)));
         for (int i = 0; i < 10_000; i++) {
