@@ -119,9 +119,9 @@ final class KafkaDeadLetterConverter {
         } catch (OutOfMemoryError e) {
             throw e; // says nothing about the record
         } catch (RuntimeException | Error e) {
-            // The message of the failure may quote the record.
-            String reason = deadLetter.reason() + " (the search for secrets failed with " + e.getClass().getName()
-                    + "; the broker has it)";
+            // The message of the failure may quote the record, so the reason names only its place in the code.
+            String place = Arrays.stream(e.getStackTrace()).findFirst().map(frame -> " at " + frame).orElse("");
+            String reason = deadLetter.reason() + " (the search for secrets failed" + place + "; the broker has it)";
             return new InputDeadLetter(deadLetter.at(), deadLetter.source(), deadLetter.tenant(), deadLetter.signal(),
                     reason, deadLetter.rows(), deadLetter.record(), deadLetter.recordMillis(), Payload.NONE);
         }
