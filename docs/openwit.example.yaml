@@ -195,10 +195,10 @@ processing:
       #url: ""
       # how long the copy keeps a batch after storage and all outputs have acknowledged it
       #keep_seconds: 600
-    # bytes of one file of a busy WAL; a multiple of 4096
+    # bytes of one file of a busy WAL; a multiple of 4096, and at least twice ingestion.batching.batch_bytes
     #segment_bytes: 128MiB
-    # largest size of the WAL; requests are throttled when it is full; by default half of the volume, also after the
-    # volume has grown
+    # largest size of the WAL, at least three times processing.wal.segment_bytes; requests are throttled when it is
+    # full; by default half of the volume, also after the volume has grown
     #max_bytes: ""
     # bytes of the volume that must stay free; requests are throttled when less is free; by default two segments and the
     # largest group of batches that is written at once

@@ -561,7 +561,7 @@ public enum Alarm {
                     + " Meanwhile, free space on the volume or let it grow; the limit grows with it unless"
                     + " `processing.wal.max_bytes` is set. If the alarm says that the output is up to date, give the"
                     + " WAL more room or shorten `select.keep_traces.wait`. `openwit_rows_refused_total` names the"
-                    + " tenants. See docs/troubleshooting.md#the-disk-is-full."),
+                    + " tenants. See docs/troubleshooting.md#clients-are-throttled."),
     WAL_KEEPER_FAILING("wal-keeper-failing", CRITICAL,
             "Segments of the WAL cannot be prepared or recycled.",
             "Repair the disk of the WAL before the WAL is full."),

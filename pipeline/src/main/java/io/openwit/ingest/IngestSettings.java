@@ -61,11 +61,11 @@ public final class IngestSettings {
             "how long the copy keeps a batch after storage and all outputs have acknowledged it");
     public static final ConfigKey<Long> WAL_SEGMENT_BYTES = WAL.key(
             "processing.wal.segment_bytes", size(4 * MIB, GIB), 128 * MIB,
-            "bytes of one file of a busy WAL; a multiple of 4096");
+            "bytes of one file of a busy WAL; a multiple of 4096, and at least twice ingestion.batching.batch_bytes");
     public static final ConfigKey<Optional<Long>> WAL_MAX_BYTES = WAL.key(
-            "processing.wal.max_bytes", optional(size(8 * MIB, 1024 * TIB)), Optional.empty(),
-            "largest size of the WAL; requests are throttled when it is full; by default half of the volume, also"
-                    + " after the volume has grown");
+            "processing.wal.max_bytes", optional(size(12 * MIB, 1024 * TIB)), Optional.empty(),
+            "largest size of the WAL, at least three times processing.wal.segment_bytes; requests are throttled when it"
+                    + " is full; by default half of the volume, also after the volume has grown");
     public static final ConfigKey<Optional<Long>> WAL_RESERVE_BYTES = WAL.key(
             "processing.wal.reserve_bytes", optional(size(0, TIB)), Optional.empty(),
             "bytes of the volume that must stay free; requests are throttled when less is free; by default two"

@@ -121,8 +121,8 @@ final class RunCommand extends Subcommand {
             if (own == ProcessRole.GATEWAY || own == ProcessRole.CONTROL) {
                 throw CommandException.usage("--isolated: role " + own.label() + " cannot run without other nodes");
             }
-            LOG.warning("the node is isolated, and ignores these keys: "
-                    + String.join(", ", config.differences(config.beforeIsolation())));
+            String ignored = String.join(", ", config.differences(config.beforeIsolation()));
+            LOG.warning("the node is isolated" + (ignored.isEmpty() ? "" : ", and ignores these keys: " + ignored));
         }
         Duration stopLimit = STOP_MARGIN
                 .plusMillis(config.get(ProcessSettings.SHUTDOWN_DELAY_MS))

@@ -22,6 +22,7 @@ import static io.openwit.handoff.HandoffSettings.HANDOFF_ENABLED;
 import static io.openwit.ingest.IngestSettings.DEDUP_TENANTS;
 import static io.openwit.ingest.IngestSettings.WAL_MAX_BYTES;
 import static io.openwit.ingest.IngestSettings.WAL_SEGMENT_BYTES;
+import static io.openwit.keys.ConfigValueType.showSize;
 import static io.openwit.keys.NodeSettings.DEPLOYMENT_MODE;
 import static io.openwit.keys.NodeSettings.DEPLOYMENT_ROLE;
 import static io.openwit.output.OutputSettings.OUTPUTS;
@@ -158,18 +159,19 @@ public final class CrossKeyChecks {
                     + " bytes, but must hold the largest message: " + largest + " bytes ("
                     + larger.name() + ")");
         }
-        if (config.get(WAL_SEGMENT_BYTES) < 2 * config.get(BATCH_BYTES)) {
-            wrong(WAL_SEGMENT_BYTES,
-                    "processing.wal.segment_bytes must be at least twice ingestion.batching.batch_bytes:"
-                            + " a segment holds a batch and what the WAL adds to it");
+        long segmentBytes = config.get(WAL_SEGMENT_BYTES);
+        if (segmentBytes < 2 * config.get(BATCH_BYTES)) {
+            wrong(WAL_SEGMENT_BYTES, "processing.wal.segment_bytes must be at least "
+                    + showSize(2 * config.get(BATCH_BYTES))
+                    + ", twice ingestion.batching.batch_bytes: a segment holds a batch and what the WAL adds to it");
         }
-        if (config.get(WAL_SEGMENT_BYTES) % 4096 != 0) {
+        if (segmentBytes % 4096 != 0) {
             wrong(WAL_SEGMENT_BYTES, "processing.wal.segment_bytes must be a multiple of 4096");
         }
         Optional<Long> maxBytes = config.get(WAL_MAX_BYTES);
-        if (maxBytes.isPresent() && maxBytes.get() < MIN_SEGMENTS * config.get(WAL_SEGMENT_BYTES)) {
-            wrong(WAL_MAX_BYTES, "processing.wal.max_bytes must hold " + MIN_SEGMENTS
-                    + " segments of processing.wal.segment_bytes");
+        if (maxBytes.isPresent() && maxBytes.get() < MIN_SEGMENTS * segmentBytes) {
+            wrong(WAL_MAX_BYTES, "processing.wal.max_bytes must be at least " + showSize(MIN_SEGMENTS * segmentBytes)
+                    + ", to hold " + MIN_SEGMENTS + " segments of processing.wal.segment_bytes");
         }
         if (config.get(ARCHIVE_ON_LAG) == OnLag.GAP) {
             lagTooLarge(config, config.get(ARCHIVE_MAX_LAG), "the archive")
