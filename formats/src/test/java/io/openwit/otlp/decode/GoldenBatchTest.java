@@ -127,7 +127,10 @@ class GoldenBatchTest {
         new OtlpJsonWriter().toJson(signal, back.array(), 0, back.length(), jsonBack);
 
         assertThat(reading.result.rejected()).isZero();
-        assertThat(new String(jsonBack.array(), 0, jsonBack.length(), UTF_8)).isEqualTo(goldenJson(signal));
+        // A span without times starts at its arrival.
+        String dated = goldenJson(signal).replaceAll("(\"spanId\":\"\\w{16}\")(?=,\"status\"|}]}]})",
+                signal == Signal.TRACES ? "$1,\"startTimeUnixNano\":\"" + Reading.ARRIVAL + '"' : "$1");
+        assertThat(new String(jsonBack.array(), 0, jsonBack.length(), UTF_8)).isEqualTo(dated);
         assertThat(back.array().length).isGreaterThanOrEqualTo(back.length() + Bytes.SLACK);
     }
 }
