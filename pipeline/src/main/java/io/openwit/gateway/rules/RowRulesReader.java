@@ -3,6 +3,7 @@ package io.openwit.gateway.rules;
 import static io.openwit.gateway.rules.RowRuleSettings.DISCARD;
 import static io.openwit.gateway.rules.RowRuleSettings.DROP;
 import static io.openwit.gateway.rules.RowRuleSettings.HASH;
+import static io.openwit.gateway.rules.RowRuleSettings.HASH_ALGORITHM;
 import static io.openwit.gateway.rules.RowRuleSettings.HASH_KEY_FILE;
 import static io.openwit.gateway.rules.RowRuleSettings.KEYS;
 import static io.openwit.gateway.rules.RowRuleSettings.NESTED;
@@ -48,6 +49,11 @@ import javax.crypto.spec.SecretKeySpec;
 public final class RowRulesReader {
     /// The keys that take effect when the file changes. All others need a restart.
     public static final Set<ConfigKey<?>> KEYS_OF_RULES = Set.copyOf(RowRuleSettings.SECTION.keys());
+
+    /// The keys that decide which values are hidden, and how.
+    public static final Set<ConfigKey<?>> KEYS_OF_SECRETS = Set.of(
+            DROP, HASH, NESTED, HASH_KEY_FILE, HASH_ALGORITHM, REDACT_FIND, REDACT_PATTERNS, REDACT_WITH,
+            REDACT_EXCEPT);
 
     private static final int MIN_KEY_BYTES = 16;
 

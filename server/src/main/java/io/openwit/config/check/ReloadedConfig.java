@@ -105,6 +105,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
         }
         List<String> lost = lostValues(before.config, config);
         if (!lost.isEmpty() && !hasEnd && !isConfirmed) {
+            applyStricterRules(changed);
             throw rejection("the file may be cut off, because it removes or alters " + String.join(", ", lost)
                     + "; if it is complete, send SIGHUP to the node, or end the file with the line `" + END + "`");
         }
@@ -132,6 +133,17 @@ public final class ReloadedConfig implements RowRuleSupplier {
                     Alarm.RESTART_NEEDED, "changed keys take effect after a restart: " + String.join(", ", others));
         }
         return inForce;
+    }
+
+    /// Takes the rules for secrets from a file that has to wait, so that the wait lets no newly listed secret pass.
+    private void applyStricterRules(Config changed) throws InvalidConfigFileException {
+        InForce before = inForce;
+        Config config = before.config.withValuesOf(changed, RowRulesReader.KEYS_OF_SECRETS::contains);
+        if (RowRulesReader.hidesMore(config, before.config) && lostValues(before.config, config).isEmpty()
+                && !RowRulesReader.hidesMore(before.config, config)) {
+            inForce = new InForce(before.hasKeys, before.hasEnd, config, RowRulesReader.read(config));
+            LOG.warning(OLD_ROWS);
+        }
     }
 
     /// Whether [#END] is the last line that is neither blank nor a comment.

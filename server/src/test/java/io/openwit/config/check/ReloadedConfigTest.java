@@ -258,6 +258,19 @@ class ReloadedConfigTest {
     }
 
     @Test
+    void aNewRuleForSecretsAppliesWhileTheRestOfTheEditWaits() throws Exception {
+        String outputs = "outputs: [{name: a, otlp.endpoint: 'http://%s.example'}]\n";
+        startWith("normalisation.drop: [a]\n" + outputs.formatted("one"));
+        Config before = reloaded.config();
+
+        change("normalisation.drop: [a, cvv]\n" + outputs.formatted("other"));
+
+        assertThat(current().normalisation().drop()).containsExactly("a", "cvv");
+        assertThat(reloaded.config().differences(before)).containsExactly("normalisation.drop");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("removes or alters outputs");
+    }
+
+    @Test
     void aRequestConfirmsOnlyTheContentThatTheFileHasThen() throws Exception {
         change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n- c\n");
         change("admin.port: 1\nnormalisation.drop:\n- a\n- b\n");
