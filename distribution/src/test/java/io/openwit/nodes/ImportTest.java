@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -180,6 +181,22 @@ class ImportTest {
         assertThat(refused.out()).contains("0 accepted");
         assertThat(settled.out()).contains("2 accepted");
         assertThat(run(write("word.log", day + " 10:00:00 x\n" + day + " 10:00:01 DRAFT saved\n")).code()).isZero();
+        assertThat(run(write("first.log", day + " 10:00:00 PRINT job 5\n")).out()).contains("1 accepted");
+    }
+
+    @Test
+    void resumeIsRefusedIfNoImportToThatDestinationIsRecorded() throws Exception {
+        String file = write("resumed.log", Instant.now() + " a\n");
+        String tenant = "t" + UUID.randomUUID();
+
+        Ended refused = run(file, "--tenant", tenant, "--resume");
+        run(file, "--tenant", tenant);
+        Ended resumed = run(file, "--tenant", tenant, "--resume");
+
+        assertThat(refused.code()).isEqualTo(2);
+        assertThat(refused.errors()).contains("no import to this URL");
+        assertThat(resumed.code()).isZero();
+        assertThat(resumed.out()).contains("0 accepted, 0 duplicate");
     }
 
     @Test

@@ -20,6 +20,11 @@ public record ImportTimeWarning(Kind kind, String zone) {
         ZONE_NOT_APPLIED
     }
 
+    /// Whether the word after the time is certainly a zone, but one with several meanings.
+    public boolean hasAmbiguousZone() {
+        return kind == Kind.UNKNOWN_ZONE && TimeZoneNameResolver.isAmbiguous(zone);
+    }
+
     /// The warning for the first row with this doubt.
     public String warning() {
         return switch (kind) {

@@ -40,6 +40,10 @@ final class TimeZoneNameResolver {
         return USUAL.containsKey(word) || AMBIGUOUS.contains(word);
     }
 
+    static boolean isAmbiguous(String word) {
+        return AMBIGUOUS.contains(word);
+    }
+
     /// @param name empty if the time names no zone
     /// @param local the zone in which the log was written
     /// @return null if the name is unknown or ambiguous

@@ -83,7 +83,8 @@ final class ImportCommand extends Subcommand {
     private @Nullable String name;
 
     @Option(names = "--resume",
-            description = "Skips the rows that earlier imports of the same file have sent to the same URL.")
+            description = "Skips the rows that earlier imports of the same file have sent with the same URL, tenant and"
+                    + " token.")
     private boolean resumes;
 
     @Mixin
@@ -150,8 +151,13 @@ final class ImportCommand extends Subcommand {
             warn("set XDG_CACHE_HOME to a writable directory, or a repeated import may store rows twice");
         }
         String destination = address() + '\0' + tenant + '\0' + token.read().orElse("");
-        return new ImportJournal(directory, destination, resumes, () -> Instant.EPOCH.plusNanos(clocks.wallNanos()),
-                this::warn);
+        ImportJournal journal = new ImportJournal(
+                directory, destination, resumes, () -> Instant.EPOCH.plusNanos(clocks.wallNanos()), this::warn);
+        if (resumes && !journal.exists()) {
+            throw CommandException.usage("--resume: this user has recorded no import to this URL with this tenant and"
+                    + " token; give the options of the first import, or leave out --resume to send all rows");
+        }
+        return journal;
     }
 
     private String address() throws CommandException {

@@ -33,7 +33,6 @@ public final class ImportJournal {
     private static final int LINE_BYTES = 192;
 
     private Optional<Path> directory;
-    private final String destination;
     private final boolean resumes;
     private final InstantSource clock;
     private final Consumer<String> messages;
@@ -60,11 +59,15 @@ public final class ImportJournal {
     /// @param resumes whether acknowledged requests are skipped
     public ImportJournal(Optional<Path> directory, String destination, boolean resumes, InstantSource clock,
             Consumer<String> messages) {
-        this.directory = directory;
-        this.destination = destination;
+        this.directory = directory.map(all -> all.resolve(fileName(destination)));
         this.resumes = resumes;
         this.clock = clock;
         this.messages = messages;
+    }
+
+    /// Whether an import to this destination has been recorded.
+    public boolean exists() {
+        return directory.filter(Files::isDirectory).isPresent();
     }
 
     /// Sends and records a request that no earlier run has sent.
@@ -142,11 +145,14 @@ public final class ImportJournal {
     }
 
     private RandomAccessFile open(Slot slot) throws IOException {
-        String name = Hashing.sha256().hashString(destination + '\0' + slot.sequence, UTF_8).toString();
-        Path path = Files.createDirectories(directory.orElseThrow()).resolve(name);
+        Path path = Files.createDirectories(directory.orElseThrow()).resolve(fileName(slot.sequence));
         RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
         file.seek(slot.index * LINE_BYTES);
         return file;
+    }
+
+    private static String fileName(String text) {
+        return Hashing.sha256().hashString(text, UTF_8).toString();
     }
 
     private void giveUp(IOException cause) {

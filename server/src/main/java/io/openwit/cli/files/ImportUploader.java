@@ -163,9 +163,9 @@ public final class ImportUploader implements ImportFileReader.Target {
     @Override
     public void doubt(long line, ImportTimeWarning timeWarning) throws CommandException {
         // A logger names its zone in each line. After other times, such a word more likely begins a message.
-        if (timeWarning.kind() == ImportTimeWarning.Kind.UNKNOWN_ZONE && !hasZone && !hasReadTime) {
+        if (timeWarning.hasAmbiguousZone() && !hasZone && !hasReadTime) {
             throw CommandException.failed(file + ':' + line + ": the zone " + timeWarning.zone()
-                    + " is ambiguous or unknown; name the region of this file with --zone, or pass --zone UTC");
+                    + " is ambiguous; name the region of this file with --zone, or pass --zone UTC");
         }
         hasReadTime |= !timeWarning.equals(ImportTimeWarning.NO_TIME);
         boolean hasRoom = doubts.size() < MAX_MESSAGES || timeWarning.kind() != ImportTimeWarning.Kind.UNKNOWN_ZONE;
