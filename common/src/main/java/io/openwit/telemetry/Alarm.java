@@ -144,8 +144,9 @@ public enum Alarm {
     ERASURE_UNFINISHED("erasure-unfinished", WARNING,
             "The erasure of a tenant has run for more than a minute, still has to reach a bucket that is turned off, or"
                     + " has a damaged file. Or the node has not yet confirmed that it has all erasures that its buckets"
-                    + " record, so its outputs withhold the rows from before its start.",
-            "The alarm says what the erasure waits for: repair that. The node then finishes the erasure by itself. See"
+                    + " record, so an output with rows from before the node's start sends nothing.",
+            "Repair what the alarm names, and the node goes on by itself. If an output must not wait for `archive.url`,"
+                    + " and the disk is no restored snapshot, restart the node without that key. See"
                     + " docs/recovery.md#erase-a-tenant."),
     FINGERPRINT_KEY_CHANGED("fingerprint-key-changed", WARNING,
             "An ingest node has a new key for fingerprints, so it does not recognise the duplicates that this gateway"

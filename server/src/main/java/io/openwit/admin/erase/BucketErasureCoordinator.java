@@ -138,7 +138,7 @@ public final class BucketErasureCoordinator {
         if (erasures.mayBeIncomplete()) {
             wiring.loops().start("erasure-notes", Job.every(RETRY_PAUSE, wiring.clocks(), this::checkNotes).alarm(
                     wiring.telemetry().alarms(), Alarm.ERASURE_UNFINISHED, "", 1,
-                    e -> "the outputs withhold the rows from before this start, because " + e.getMessage()));
+                    e -> "outputs with rows from before this start send nothing, because " + e.getMessage()));
         }
     }
 
