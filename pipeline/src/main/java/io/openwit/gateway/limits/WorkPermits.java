@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 /// Owned by that worker.
 public final class WorkPermits {
     /// A worker that needs more does without the pool, whose unused arrays have no permits.
-    private static final long MAX_USUAL_BYTES = 32 << 20;
+    public static final long MAX_USUAL_BYTES = 32 << 20;
 
     private final MemoryPermits permits;
     private final BufferPool pool;
