@@ -132,8 +132,10 @@ class InstrumentedServicesTest {
                         "java java.util.concurrent.TimeoutException 2"));
     }
 
+    /// Leaves out the query that another engine runs on the files.
     static Stream<String> queries() throws IOException {
-        return Stream.concat(examples("cost", "sql"), examples("sql", "sql"));
+        return Stream.concat(examples("cost", "sql"), examples("sql", "sql"))
+                .filter(query -> !query.contains("read_parquet"));
     }
 
     @ParameterizedTest

@@ -49,6 +49,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -105,6 +106,7 @@ class BooksTest {
     private KafkaProducer<byte[], byte[]> producer;
 
     @Test
+    @Timeout(1800)
     @Guarantee("Each row of an acknowledged request is accounted for")
     void eachRowIsWholeInStorageOrAmongTheDeadLetters() throws Exception {
         System.out.println("seed " + Effort.SEED);
@@ -137,6 +139,8 @@ class BooksTest {
         broker.create("books-lines", 1);
         Map<String, String> settings = Shape.common(directory.resolve("data"), "n1");
         settings.keySet().removeIf(key -> key.contains("_size"));
+        // Each round rejects over 100 MiB of rows, and by default they may take 256 MiB.
+        settings.put("deadletter.max_bytes", ROUNDS + "GiB");
         settings.put("ingestion.sources.kafka.enabled", "true");
         settings.put("ingestion.kafka.group_id", "books-" + UUID.randomUUID());
         settings.put("ingestion.kafka.brokers", broker.address());
