@@ -144,8 +144,9 @@
 
       <!-- The native code of some versions, such as 1.13.0, needs AVX2. Run OldProcessorTest after a change. -->
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.17.1</version></dependency>
+      <!-- Version 1.27.0 ends the process with SIGILL on processors without BMI2. Run OldProcessorTest after a change. -->
       <dependency>
-        <groupId>com.fulcrumgenomics</groupId><artifactId>jlibdeflate</artifactId><version>1.27.0</version>
+        <groupId>com.fulcrumgenomics</groupId><artifactId>jlibdeflate</artifactId><version>0.1.0</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId>
