@@ -80,7 +80,8 @@ public final class LevelNames {
     /// The severity of a record that has this text and no number. It is 0 for a level below INFO, because a log line
     /// keeps the text of a doubtful level, and rules discard the rows below INFO.
     public static int ofText(String written) {
-        return written.length() > MAX_NAME ? 0 : TEXTS.getOrDefault(folded(plain(written)), 0);
+        // A Turkish locale writes `İNFO`, which SQL's `lower` turns into `info`, but Java's does not.
+        return written.length() > MAX_NAME ? 0 : TEXTS.getOrDefault(folded(plain(written).replace('İ', 'i')), 0);
     }
 
     /// The severity number of a level that has a name; [#UNKNOWN] if no logger is known to use that name.

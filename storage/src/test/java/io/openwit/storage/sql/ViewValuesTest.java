@@ -171,7 +171,7 @@ class ViewValuesTest {
     @Test
     void theViewKnowsEachLevelThatConditionsKnow(@TempDir Path other) throws Exception {
         List<String> texts = Stream.concat(LevelNames.TEXTS.keySet().stream(), Stream.of("", "7", "errors", "debug"))
-                .flatMap(name -> Stream.of(name, name.toUpperCase(Locale.ROOT)))
+                .flatMap(name -> Stream.of(name, name.toUpperCase(Locale.ROOT), name.toUpperCase(Locale.of("tr"))))
                 .flatMap(name -> Stream.of("#", " #\t", "SEVERITY_NUMBER_#", "\u001b[1;31m#\u001b[0m", "#9", "#-2",
                         "no #").map(form -> form.replace("#", name)))
                 .filter(text -> text.length() <= 40).toList();
