@@ -133,6 +133,9 @@ class KafkaBrokerOutageTest extends KafkaSourceFixture {
         await().atMost(LIMIT).until(() -> server.telemetry.metrics().kafkaPartitions.get() == 1);
         broker.kill();
         try {
+            // The step that has taken the partition may still publish a status, so this waits for the failure itself.
+            time.pass(Duration.ofSeconds(11));
+            await().atMost(LIMIT).until(() -> source.status().failure() != null);
             for (int i = 0; i < 3; i++) {
                 letPass(source, Duration.ofSeconds(11));
                 assertThat(server.telemetry.alarms().standing()).containsOnlyKeys("kafka-unreachable");

@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class ClusterRowsTest {
     /// Within five minutes of a gateway's start, [Excuses] allows no copy that asking all nodes would have found.
     @Test
     @Tag(Effort.WIDE)
+    @Timeout(3600)
     void thirtyNodesRecogniseEachRetryThatAskingAllOfThemWould() throws IOException {
         int foundElsewhere = 0;
 
