@@ -31,8 +31,8 @@ tls:
   #cert_path: ""
   # PEM file with the private key of tls.cert_path; read again when it changes
   #key_path: ""
-  # PEM file with the CAs that verify the nodes that this node calls; not used for client certificates; by default the
-  # JVM's trust store
+  # PEM file with the CAs that verify the nodes that this node calls; read again when it changes; not used for client
+  # certificates; by default the JVM's trust store
   #ca_path: ""
   # PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports for
   # nodes; read again when it changes; a certificate whose common name is a tenant counts as its token

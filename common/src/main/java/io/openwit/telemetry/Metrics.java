@@ -376,7 +376,7 @@ public final class Metrics {
     public final Gauge followerOldestSeconds = gauge(
             "openwit_follower_oldest_seconds", "seconds",
             "Time since the oldest row of a WAL reader's backlog arrived in the WAL; 0 without a backlog. It grows"
-                    + " while a reader is stuck, even without traffic",
+                    + " while a reader is stuck, even without traffic. The wait of tail sampling does not count",
             FOLLOWER);
     public final Counter followerRows = counter(
             "openwit_follower_rows_total", "rows",
@@ -384,7 +384,8 @@ public final class Metrics {
             FOLLOWER);
     public final Histogram followerLagSeconds = histogram(
             "openwit_follower_lag_seconds", "seconds",
-            "Time from the arrival of a batch until a WAL reader has processed it",
+            "Time from the arrival of a batch until a WAL reader has processed it. In the OpenMetrics format, its"
+                    + " exemplars have the label batch_id",
             FOLLOWER)
             .unit(Unit.SECONDS)
             .classicUpperBounds(SECONDS)

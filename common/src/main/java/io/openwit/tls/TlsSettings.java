@@ -25,8 +25,8 @@ public final class TlsSettings {
             "PEM file with the private key of tls.cert_path; read again when it changes");
     public static final ConfigKey<Optional<Path>> TLS_SERVER_AUTHORITIES = SECTION.key(
             "tls.ca_path", optional(PATH), Optional.empty(),
-            "PEM file with the CAs that verify the nodes that this node calls; not used for client certificates; by"
-                    + " default the JVM's trust store");
+            "PEM file with the CAs that verify the nodes that this node calls; read again when it changes; not used"
+                    + " for client certificates; by default the JVM's trust store");
     public static final ConfigKey<Optional<Path>> TLS_TENANT_AUTHORITIES = SECTION.key(
             "tls.client_ca_path", optional(PATH), Optional.empty(),
             "PEM file with the CAs of client certificates at the OTLP ports and the admin address, but not at the ports"
