@@ -48,6 +48,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.xerial.snappy.Snappy;
 
@@ -72,7 +73,8 @@ class GrowthBesidePrometheusTest {
     /// A running node writes a file for each minute, and first merges this many. One conversion gives the same file.
     private static final int MINUTES_PER_FILE = MergeFileSelector.ENOUGH;
 
-    private static final int ROUNDS = Integer.getInteger("openwit.rounds", 3);
+    /// One round compares the answers. The table of times needs more rounds, for its medians.
+    private static final int ROUNDS = Integer.getInteger("openwit.rounds", 1);
 
     private static final List<KeyValue> ROUTE_ATTRIBUTES =
             IntStream.range(0, ROUTES).mapToObj(route -> attribute("route", "/r/" + route)).toList();
@@ -112,6 +114,7 @@ class GrowthBesidePrometheusTest {
     }
 
     @Test
+    @Timeout(3600)
     void bothGiveTheSameAnswers() throws Exception {
         Needs.tool("prometheus", "prometheus");
         port = ReservedPorts.next();
