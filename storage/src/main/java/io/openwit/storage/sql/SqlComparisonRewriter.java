@@ -356,8 +356,9 @@ final class SqlComparisonRewriter {
     ///
     /// @param ordered whether a text that is no number becomes null; otherwise it differs from all numbers
     private void toNumbers(List<Node> operands, boolean ordered) {
-        boolean areDoublesExact =
-                operands.stream().allMatch(operand -> mayBeText(operand) || isSmallNumber(operand));
+        // Two texts can meet each other, as in `a between 1 and b`, and both can be large integers.
+        boolean areDoublesExact = operands.stream().filter(this::mayBeText).count() <= 1
+                && operands.stream().allMatch(operand -> mayBeText(operand) || isSmallNumber(operand));
         for (Node operand : operands) {
             if (typeOf(operand) == Plain.JSON) {
                 edits.replace(operand, json -> call("json_extract_string", json, text("$")));
