@@ -28,7 +28,8 @@ import java.util.random.RandomGenerator;
 ///
 /// Each file is an Arrow stream. It has the schema message, then an [ArchivedBatchHeader] and the Arrow IPC messages
 /// of each batch without duplicate rows, and an end mark once the file is complete. A batch belongs to the UTC day of
-/// its arrival. The archive writes to one day at a time.
+/// its arrival. The archive writes to one day at a time. The files are streams, because Arrow's file format does not
+/// let a batch replace a dictionary.
 ///
 /// This class decides when each job runs, and other classes do the work:
 ///

@@ -4,7 +4,8 @@ package io.openwit.output.otlp;
 ///
 /// A backend answers 429 both when its rate is used up, and when a request exceeds its burst and can never pass. So a
 /// request that is throttled repeatedly is halved, but at first not below a size that the backend has taken. If that
-/// size is throttled too, the rate is the cause, and smaller requests would only slow the queue down.
+/// size is throttled too, the rate is the cause, and smaller requests would only slow the queue down. Loki counts a
+/// resource's attributes once for each line, so even a request of the default size can exceed its burst of 6 MB.
 final class ThrottledRequestRowLimit {
     /// Requests that are throttled in a row before the first halving.
     private static final int TRIES = 2;
