@@ -69,6 +69,15 @@ class SecretsInTextsTest {
                 .doesNotContain("686821329018").endsWith("\"n\":987654}");
     }
 
+    /// Docker adds the line break to a line that is cut off, and a value that was read from a file often has one.
+    @Test
+    void aLineBreakAfterAValueDoesNotHideThatItIsASecret() {
+        assertThat(redacted("{\"log\":\"{\\\"cookie\\\":[\\\"x\\\",\\\"ab68522742200394\\n\",\"n\":987654}"))
+                .doesNotContain("ab68522742200394").endsWith("\",\"n\":987654}");
+        assertThat(redacted("{\"signature\":\"9f86d081884c7d659a2feaa0c55ad015\\r\\n\",\"token\":\"expired\\n\"}"))
+                .isEqualTo("{\"signature\":\"<secret>\",\"token\":\"expired\\n\"}");
+    }
+
     @Test
     void aHeaderWithCookiesIsHiddenAsAWhole() {
         assertCases("""

@@ -89,7 +89,7 @@ public enum FieldNameRedactionHint {
 
     /// Whether a value with this hint is a secret. Only the value's head decides.
     boolean fits(SearchedText text, int from, int to) {
-        int end = Math.min(to, from + SearchedText.HEAD_BYTES);
+        int end = endOfHead(text, from, to);
         return switch (this) {
             case NONE, MEASUREMENT, TECHNICAL, MYSQL_ARGUMENT, CURL_ARGUMENT, PAIR_ARGUMENT, EXCEPTED -> false;
             case SIGNATURE -> SecretFormatFinder.looksGenerated(text, from, end);
@@ -100,5 +100,14 @@ public enum FieldNameRedactionHint {
             case PASSWORD_OR_FIELD -> !FIELD.matcher(text.string(from, end)).matches() && PASSWORD.fits(text, from, to);
             case PASSWORD -> !PLACEHOLDER.matcher(text.string(from, end)).matches();
         };
+    }
+
+    /// Line breaks after a value do not change what it looks like. Docker adds one to a value that is cut off.
+    private int endOfHead(SearchedText text, int from, int to) {
+        int end = Math.min(to, from + SearchedText.HEAD_BYTES);
+        while (!namesPassword() && end > from && text.isIn(end - 1, "\r\n")) {
+            end--;
+        }
+        return end;
     }
 }
