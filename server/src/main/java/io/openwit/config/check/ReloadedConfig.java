@@ -105,9 +105,10 @@ public final class ReloadedConfig implements RowRuleSupplier {
         }
         List<String> lost = lostValues(before.config, config);
         if (!lost.isEmpty() && !hasEnd && !isConfirmed) {
-            applyStricterRules(changed);
+            boolean isPartlyApplied = keepsSelections(before.config, changed) && applyStricterRules(changed);
             throw rejection("the file may be cut off, because it removes or alters " + String.join(", ", lost)
-                    + "; if it is complete, send SIGHUP to the node, or end the file with the line `" + END + "`");
+                    + "; if it is complete, send SIGHUP to the node, or end the file with the line `" + END + "`"
+                    + (isPartlyApplied ? "; its additions to drop, hash and redact are in force already" : ""));
         }
         if (RowRulesReader.hidesMore(before.config, changed)
                 && !OutputConfigFactory.entries(changed).containsAll(OutputConfigFactory.entries(before.config))) {
@@ -136,14 +137,26 @@ public final class ReloadedConfig implements RowRuleSupplier {
     }
 
     /// Takes the rules for secrets from a file that has to wait, so that the wait lets no newly listed secret pass.
-    private void applyStricterRules(Config changed) throws InvalidConfigFileException {
+    ///
+    /// @return whether the rules have changed
+    private boolean applyStricterRules(Config changed) throws InvalidConfigFileException {
         InForce before = inForce;
         Config config = before.config.withValuesOf(changed, RowRulesReader.KEYS_OF_SECRETS::contains);
         if (RowRulesReader.hidesMore(config, before.config) && lostValues(before.config, config).isEmpty()
                 && !RowRulesReader.hidesMore(before.config, config)) {
             inForce = new InForce(before.hasKeys, before.hasEnd, config, RowRulesReader.read(config));
             LOG.warning(OLD_ROWS);
+            return true;
         }
+        return false;
+    }
+
+    /// Outputs select from the rows that the rules leave, so an old selection may choose wrong rows under new rules.
+    private static boolean keepsSelections(Config before, Config after) {
+        return OutputConfigFactory.entries(before).stream()
+                .filter(old -> !old.select().isEmpty())
+                .allMatch(old -> OutputConfigFactory.entries(after).stream()
+                        .anyMatch(entry -> entry.name().equals(old.name()) && entry.select().equals(old.select())));
     }
 
     /// Whether [#END] is the last line that is neither blank nor a comment.

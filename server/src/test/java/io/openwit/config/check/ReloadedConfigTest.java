@@ -259,7 +259,7 @@ class ReloadedConfigTest {
 
     @Test
     void aNewRuleForSecretsAppliesWhileTheRestOfTheEditWaits() throws Exception {
-        String outputs = "outputs: [{name: a, otlp.endpoint: 'http://%s.example'}]\n";
+        String outputs = "outputs: [{name: a, otlp.endpoint: 'http://%s.example', select.exclude: {user: [ceo]}}]\n";
         startWith("normalisation.drop: [a]\n" + outputs.formatted("one"));
         Config before = reloaded.config();
 
@@ -267,7 +267,20 @@ class ReloadedConfigTest {
 
         assertThat(current().normalisation().drop()).containsExactly("a", "cvv");
         assertThat(reloaded.config().differences(before)).containsExactly("normalisation.drop");
-        assertThat(telemetry.alarms().standing().get("config-file")).contains("removes or alters outputs");
+        assertThat(telemetry.alarms().standing().get("config-file"))
+                .contains("removes or alters outputs", "in force already");
+    }
+
+    @Test
+    void aNewRuleForSecretsWaitsWithAChangedSelectionThatMayNeedTheOldValues() throws Exception {
+        String outputs = "outputs: [{name: a, otlp.endpoint: 'http://one.example', select.exclude: {%s: [ceo]}}]\n";
+        startWith("normalisation.drop: [a]\n" + outputs.formatted("user"));
+
+        change("normalisation.drop: [a, user]\n" + outputs.formatted("role"));
+
+        assertThat(current().normalisation().drop()).containsExactly("a");
+        assertThat(telemetry.alarms().standing().get("config-file")).contains("removes or alters outputs")
+                .doesNotContain("in force already");
     }
 
     @Test
