@@ -122,15 +122,15 @@ final class OpenBatches {
     /// @param bytes size of the part's request as OTLP
     /// @param needsOwnBatch whether the request needs its own batch
     OpenBatch join(Key key, int bytes, boolean needsOwnBatch) {
-        if (bytes > WorkPermits.MAX_USUAL_BYTES) {
-            // Reused columns keep the memory of earlier rows, which could make this request seem too large for good.
-            pool.clear();
-        }
         OpenBatch batch = open.get(key);
         BatchCloseReason reason = batch == null ? null : needsOwnBatch ? ALONE : whyNoRoom(batch, bytes);
         if (batch != null && reason != null) {
             close(batch, reason);
             batch = null;
+        }
+        if (bytes > WorkPermits.MAX_USUAL_BYTES) {
+            // Reused columns keep the memory of earlier rows, which could make this request seem too large for good.
+            pool.clear();
         }
         if (batch == null) {
             batch = begin(key);
