@@ -19,6 +19,7 @@ import io.openwit.telemetry.ThreadLoopTimes.State;
 import io.openwit.wal.Wal;
 import io.openwit.wal.WalClock;
 import io.openwit.wal.WalFullException;
+import io.openwit.wal.WithdrawnGroupException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -213,8 +214,14 @@ final class WriteLoop implements Stepper {
             return;
         }
         try {
-            writtenEnd = wal.append(stamp, group.entries()).bytes();
+            // If a pause has begun since the check above, a successor's copy of this disk may lack the group.
+            writtenEnd = wal.append(stamp, group.entries(), processGuard::whyNot).bytes();
             deduplicator.written(wal.lastGroup());
+        } catch (WithdrawnGroupException e) {
+            deduplicator.withdraw(before);
+            answerAll(new Outcome.Unavailable(String.valueOf(e.getMessage())));
+            finish(0);
+            return;
         } catch (WalFullException e) {
             deduplicator.withdraw(before);
             refuse(e);

@@ -75,10 +75,15 @@ final class PendingWriteGroup {
     /// would have to read the page if it is not in the cache.
     ///
     /// @return crc of the group's header
-    int write(DiskFile file, long offset, WalGroupHeader.Kind kind, int previousCrc) throws IOException {
+    /// @throws WithdrawnGroupException the file has the group, but this object is as after a failed write
+    int write(DiskFile file, long offset, WalGroupHeader.Kind kind, int previousCrc, Wal.Objection objection)
+            throws IOException {
         WalClock.Stamp begun = Objects.requireNonNull(stamp);
         int crc =
                 writer.write(file::write, offset, WalGroupHeader.ALIGNMENT, kind, epoch, sequence, previousCrc, begun);
+        if (objection.whyNot() instanceof String why) {
+            throw new WithdrawnGroupException(why);
+        }
         heads().end(kind, epoch, sequence, crc, begun);
         sequence++;
         return crc;

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that writes the WAL.
 ///
-/// Only a write that fails on a full disk lets the writer go on. The batches of the group are throttled, the segment is
-/// abandoned, and the next segment says in `previousEnd` where it ended. If the open segment is deleted from outside,
-/// the next group goes to a new segment.
+/// Only a write that fails on a full disk, or that its caller withdraws, lets the writer go on. The batches of the
+/// group are refused, the segment is abandoned, and the next segment says in `previousEnd` where it ended. If the open
+/// segment is deleted from outside, the next group goes to a new segment.
 ///
 /// Design note: groups go through the page cache, because direct writes cost the followers more than they save the
 /// writer.
@@ -58,7 +58,7 @@ final class SegmentWriter {
     /// Set while the disk is changed, so that any failure leaves it set.
     private boolean broken;
 
-    /// Null before the first segment, and after a segment was abandoned because the disk was full.
+    /// Null before the first segment, and after a segment was abandoned.
     private @Nullable DiskFile file;
 
     /// The last segment that was opened.
@@ -104,7 +104,7 @@ final class SegmentWriter {
         if (!found.doubtful.isEmpty()) {
             next.begin(nextFirst, stamp, null);
             found.doubtful.forEach(next::add);
-            writeGroup(WalGroupHeader.Kind.COPY);
+            writeGroup(WalGroupHeader.Kind.COPY, Wal.Objection.NONE);
             force();
         }
         hasEndMark = found.doubtful.isEmpty();
@@ -117,7 +117,7 @@ final class SegmentWriter {
     /// As [Wal#append].
     ///
     /// @return the position of the group
-    long append(WalClock.Stamp stamp, List<Wal.Entry> entries) throws IOException {
+    long append(WalClock.Stamp stamp, List<Wal.Entry> entries, Wal.Objection objection) throws IOException {
         checkWhole();
         long bytes = WalGroupHeader.BYTES;
         for (Wal.Entry entry : entries) {
@@ -130,10 +130,14 @@ final class SegmentWriter {
                 roll(stamp, bytes);
             }
             long first = nextFirst;
-            writeBatches(stamp, entries, WalGroupHeader.aligned(bytes));
+            writeBatches(stamp, entries, WalGroupHeader.aligned(bytes), objection);
             hasEndMark = false;
             broken = false;
             return first;
+        } catch (WithdrawnGroupException e) {
+            abandon("group-withdrawn");
+            broken = false;
+            throw e;
         } catch (IOException e) {
             throw recoverIfFull(e);
         }
@@ -224,18 +228,18 @@ final class SegmentWriter {
         if (cause instanceof WalFullException) {
             broken = false;
         } else if (DiskErrorClassifier.isFull(cause)) {
-            WalFullException full = abandon(cause);
+            abandon("disk-full");
             broken = false;
-            return full;
+            return new WalFullException("the volume of " + config.directory() + " is full", cause);
         }
         return cause;
     }
 
-    /// Gives up the open segment after the disk was full during a write. The next segment's header says where the last
-    /// whole group ended, so the bytes behind it are never read.
-    private WalFullException abandon(IOException cause) throws IOException {
-        LOG.log(Level.WARNING, "segment abandoned: file={0} end={1} reason=disk-full", new Object[] {
-            current().path(), forced
+    /// Gives up the open segment after a write that does not count. The next segment's header says where the last whole
+    /// group ended, so the bytes behind it are never read.
+    private void abandon(String reason) throws IOException {
+        LOG.log(Level.WARNING, "segment abandoned: file={0} end={1} reason={2}", new Object[] {
+            current().path(), forced, reason
         });
         nextFirst = forced;
         capacity.setInOpenSegment(0);
@@ -243,16 +247,15 @@ final class SegmentWriter {
             invalidateGroup(file, forced - current().first());
         }
         closeFile();
-        return new WalFullException("the volume of " + config.directory() + " is full", cause);
     }
 
-    /// Overwrites the header of a group that failed because the disk was full.
+    /// Overwrites the header of a group that was withdrawn, or that failed because the disk was full.
     ///
-    /// All of its frames may have reached the disk, but its batches were throttled and its positions will be used
+    /// All of its frames may have reached the disk, but its batches were refused and its positions will be used
     /// again. A reader that has this segment but not the next one must not take the group for a part of the WAL.
-    private static void invalidateGroup(DiskFile full, long offset) throws IOException {
+    private static void invalidateGroup(DiskFile abandoned, long offset) throws IOException {
         try {
-            full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
+            abandoned.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
         } catch (IOException e) {
             // If the disk has no room for these bytes, the header was not written either.
             if (!DiskErrorClassifier.isFull(e)) {
@@ -264,24 +267,26 @@ final class SegmentWriter {
     // --- groups
 
     /// @param bytes of the group with its padding
-    private void writeBatches(WalClock.Stamp stamp, List<Wal.Entry> entries, long bytes) throws IOException {
+    private void writeBatches(WalClock.Stamp stamp, List<Wal.Entry> entries, long bytes, Wal.Objection objection)
+            throws IOException {
         ByteBuffer inTail = segments.tail().reserve(current().number(), nextFirst - current().first(), bytes);
         next.begin(nextFirst, stamp, inTail);
         entries.forEach(next::add);
         long laidOut = WalGroupHeader.aligned(next.bytes());
         Invariant.check(laidOut == bytes, "a group has %d bytes, but room was made for %d", laidOut, bytes);
-        writeGroup(WalGroupHeader.Kind.DATA);
+        writeGroup(WalGroupHeader.Kind.DATA, objection);
         if (inTail != null) {
             segments.tail().written(bytes);
         }
     }
 
-    private void writeGroup(WalGroupHeader.Kind kind) throws IOException {
+    private void writeGroup(WalGroupHeader.Kind kind, Wal.Objection objection) throws IOException {
         long bytes = WalGroupHeader.aligned(next.bytes());
         long free = capacity.inOpenSegment() + END_MARK_BYTES;
         Invariant.check(nextFirst == forced, "a group begins at %d, but the WAL is synced to %d", nextFirst, forced);
         Invariant.check(bytes <= free, "a group has %d bytes, but its segment has only %d left", bytes, free);
-        previousCrc = next.write(Objects.requireNonNull(file), nextFirst - current().first(), kind, previousCrc);
+        long offset = nextFirst - current().first();
+        previousCrc = next.write(Objects.requireNonNull(file), offset, kind, previousCrc, objection);
         telemetry.metrics().walBytesWritten.inc(bytes);
         nextFirst += bytes;
         capacity.setInOpenSegment(capacity.inOpenSegment() - bytes);
@@ -314,7 +319,7 @@ final class SegmentWriter {
         }
         broken = true;
         next.begin(nextFirst, stamp, null);
-        writeGroup(WalGroupHeader.Kind.END_MARK);
+        writeGroup(WalGroupHeader.Kind.END_MARK, Wal.Objection.NONE);
         broken = false;
         force();
         hasEndMark = true;

@@ -25,6 +25,7 @@ import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// The short-term WAL of a node: the accepted batches in order, in segment files that are recycled when all followers
 /// have passed them.
@@ -59,6 +60,15 @@ public final class Wal implements AutoCloseable {
         /// @param rows without duplicates
         /// @param arrivalNanos as [Frame#arrivalNanos]
         void batch(long first, long end, int rows, long arrivalNanos);
+    }
+
+    /// Tells whether a group that was just written may stay in the WAL.
+    public interface Objection {
+        Objection NONE = () -> null;
+
+        /// @return null if the group may stay
+        @Nullable
+        String whyNot();
     }
 
     /// A batch to append, with its duplicates.
@@ -269,7 +279,14 @@ public final class Wal implements AutoCloseable {
     /// @throws WalFullException there is no room; the entries count as not written, and the caller may append again
     /// @throws IOException the write failed; this WAL refuses all further writes
     public WalPosition append(WalClock.Stamp stamp, List<Entry> entries) throws IOException {
-        lastGroup = writer.append(stamp, entries);
+        return append(stamp, entries, Objection.NONE);
+    }
+
+    /// As [#append(WalClock.Stamp, List)], but asks for an objection when the file has the group.
+    ///
+    /// @throws WithdrawnGroupException there was an objection; the entries count as not written
+    public WalPosition append(WalClock.Stamp stamp, List<Entry> entries, Objection objection) throws IOException {
+        lastGroup = writer.append(stamp, entries, objection);
         long position = lastGroup + WalGroupHeader.BYTES;
         for (Entry entry : entries) {
             long end = position + entry.bytes();
