@@ -50,6 +50,9 @@ public final class ReloadedConfig implements RowRuleSupplier {
     private final Telemetry telemetry;
     private volatile InForce inForce;
 
+    /// Whether the rules in force have additions from an edit that still waits. Used by the loop that reads the file.
+    private boolean hasAddedRules;
+
     /// @param hasKeys whether the last content without an error sets any key
     /// @param hasEnd whether that content ends with [#END]; false until the file has been read here
     /// @param config that of the start, with the keys that follow the file
@@ -105,10 +108,12 @@ public final class ReloadedConfig implements RowRuleSupplier {
         }
         List<String> lost = lostValues(before.config, config);
         if (!lost.isEmpty() && !hasEnd && !isConfirmed) {
-            boolean isPartlyApplied = keepsSelections(before.config, changed) && applyStricterRules(changed);
+            if (keepsSelections(before.config, changed)) {
+                applyStricterRules(changed);
+            }
             throw rejection("the file may be cut off, because it removes or alters " + String.join(", ", lost)
                     + "; if it is complete, send SIGHUP to the node, or end the file with the line `" + END + "`"
-                    + (isPartlyApplied ? "; its additions to drop, hash and redact are in force already" : ""));
+                    + (hasAddedRules ? "; additions to drop, hash and redact are in force already" : ""));
         }
         if (RowRulesReader.hidesMore(before.config, changed)
                 && !OutputConfigFactory.entries(changed).containsAll(OutputConfigFactory.entries(before.config))) {
@@ -126,6 +131,7 @@ public final class ReloadedConfig implements RowRuleSupplier {
             RowRulesCheck.warnings(changed).forEach(LOG::warning);
         }
         inForce = new InForce(changed.fileHasKeys(), hasEnd, config, rules);
+        hasAddedRules = false;
         SortedSet<String> others = config.differences(changed);
         if (others.isEmpty()) {
             telemetry.alarms().resolve(Alarm.RESTART_NEEDED);
@@ -137,18 +143,15 @@ public final class ReloadedConfig implements RowRuleSupplier {
     }
 
     /// Takes the rules for secrets from a file that has to wait, so that the wait lets no newly listed secret pass.
-    ///
-    /// @return whether the rules have changed
-    private boolean applyStricterRules(Config changed) throws InvalidConfigFileException {
+    private void applyStricterRules(Config changed) throws InvalidConfigFileException {
         InForce before = inForce;
         Config config = before.config.withValuesOf(changed, RowRulesReader.KEYS_OF_SECRETS::contains);
         if (RowRulesReader.hidesMore(config, before.config) && lostValues(before.config, config).isEmpty()
                 && !RowRulesReader.hidesMore(before.config, config)) {
             inForce = new InForce(before.hasKeys, before.hasEnd, config, RowRulesReader.read(config));
             LOG.warning(OLD_ROWS);
-            return true;
+            hasAddedRules = true;
         }
-        return false;
     }
 
     /// Outputs select from the rows that the rules leave, so an old selection may choose wrong rows under new rules.

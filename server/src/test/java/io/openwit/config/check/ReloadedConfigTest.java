@@ -264,6 +264,7 @@ class ReloadedConfigTest {
         Config before = reloaded.config();
 
         change("normalisation.drop: [a, cvv]\n" + outputs.formatted("other"));
+        checkTwice();
 
         assertThat(current().normalisation().drop()).containsExactly("a", "cvv");
         assertThat(reloaded.config().differences(before)).containsExactly("normalisation.drop");
