@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by the thread that writes the WAL.
 ///
-/// Only a write that fails on a full disk, or that its caller withdraws, lets the writer go on. The batches of the
-/// group are refused, the segment is abandoned, and the next segment says in `previousEnd` where it ended. If the open
-/// segment is deleted from outside, the next group goes to a new segment.
+/// Only a write that fails on a full disk lets the writer go on. The batches of the group are throttled, the segment is
+/// abandoned, and the next segment says in `previousEnd` where it ended. If the open segment is deleted from outside,
+/// the next group goes to a new segment.
 ///
 /// Design note: groups go through the page cache, because direct writes cost the followers more than they save the
 /// writer.
@@ -58,7 +58,7 @@ final class SegmentWriter {
     /// Set while the disk is changed, so that any failure leaves it set.
     private boolean broken;
 
-    /// Null before the first segment, and after a segment was abandoned.
+    /// Null before the first segment, and after a segment was abandoned because the disk was full.
     private @Nullable DiskFile file;
 
     /// The last segment that was opened.
@@ -135,11 +135,18 @@ final class SegmentWriter {
             broken = false;
             return first;
         } catch (WithdrawnGroupException e) {
-            abandon("group-withdrawn");
-            broken = false;
+            overwriteWithEndMarks(stamp, nextFirst + WalGroupHeader.aligned(bytes));
             throw e;
         } catch (IOException e) {
             throw recoverIfFull(e);
+        }
+    }
+
+    /// Replaces all blocks of a withdrawn group, so that no later batch gets its positions. A backup may have the
+    /// group, and a restore takes from the WAL copy only the batches behind the backup's end.
+    private void overwriteWithEndMarks(WalClock.Stamp stamp, long end) throws IOException {
+        while (nextFirst < end) {
+            writeEndMark(stamp);
         }
     }
 
@@ -228,18 +235,18 @@ final class SegmentWriter {
         if (cause instanceof WalFullException) {
             broken = false;
         } else if (DiskErrorClassifier.isFull(cause)) {
-            abandon("disk-full");
+            WalFullException full = abandon(cause);
             broken = false;
-            return new WalFullException("the volume of " + config.directory() + " is full", cause);
+            return full;
         }
         return cause;
     }
 
-    /// Gives up the open segment after a write that does not count. The next segment's header says where the last whole
-    /// group ended, so the bytes behind it are never read.
-    private void abandon(String reason) throws IOException {
-        LOG.log(Level.WARNING, "segment abandoned: file={0} end={1} reason={2}", new Object[] {
-            current().path(), forced, reason
+    /// Gives up the open segment after the disk was full during a write. The next segment's header says where the last
+    /// whole group ended, so the bytes behind it are never read.
+    private WalFullException abandon(IOException cause) throws IOException {
+        LOG.log(Level.WARNING, "segment abandoned: file={0} end={1} reason=disk-full", new Object[] {
+            current().path(), forced
         });
         nextFirst = forced;
         capacity.setInOpenSegment(0);
@@ -247,15 +254,16 @@ final class SegmentWriter {
             invalidateGroup(file, forced - current().first());
         }
         closeFile();
+        return new WalFullException("the volume of " + config.directory() + " is full", cause);
     }
 
-    /// Overwrites the header of a group that was withdrawn, or that failed because the disk was full.
+    /// Overwrites the header of a group that failed because the disk was full.
     ///
-    /// All of its frames may have reached the disk, but its batches were refused and its positions will be used
+    /// All of its frames may have reached the disk, but its batches were throttled and its positions will be used
     /// again. A reader that has this segment but not the next one must not take the group for a part of the WAL.
-    private static void invalidateGroup(DiskFile abandoned, long offset) throws IOException {
+    private static void invalidateGroup(DiskFile full, long offset) throws IOException {
         try {
-            abandoned.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
+            full.write(new ByteBuffer[] {ByteBuffer.allocateDirect(WalGroupHeader.BYTES)}, 1, offset);
         } catch (IOException e) {
             // If the disk has no room for these bytes, the header was not written either.
             if (!DiskErrorClassifier.isFull(e)) {
@@ -317,6 +325,10 @@ final class SegmentWriter {
         if (hasEndMark || file == null) {
             return;
         }
+        writeEndMark(stamp);
+    }
+
+    private void writeEndMark(WalClock.Stamp stamp) throws IOException {
         broken = true;
         next.begin(nextFirst, stamp, null);
         writeGroup(WalGroupHeader.Kind.END_MARK, Wal.Objection.NONE);

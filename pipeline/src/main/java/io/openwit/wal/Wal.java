@@ -286,7 +286,12 @@ public final class Wal implements AutoCloseable {
     ///
     /// @throws WithdrawnGroupException there was an objection; the entries count as not written
     public WalPosition append(WalClock.Stamp stamp, List<Entry> entries, Objection objection) throws IOException {
-        lastGroup = writer.append(stamp, entries, objection);
+        try {
+            lastGroup = writer.append(stamp, entries, objection);
+        } catch (WithdrawnGroupException e) {
+            followers.wake(); // end marks have replaced the group
+            throw e;
+        }
         long position = lastGroup + WalGroupHeader.BYTES;
         for (Entry entry : entries) {
             long end = position + entry.bytes();

@@ -8,14 +8,18 @@ import io.openwit.model.Outcome;
 import io.openwit.simulation.SimulatedDisk;
 import io.openwit.telemetry.Telemetry;
 import io.openwit.testing.ManualClocks;
+import io.openwit.testing.RandomCases;
+import io.openwit.wal.FollowerCursor;
+import io.openwit.wal.Frame;
 import io.openwit.wal.TestBatches;
 import io.openwit.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// A process freezes after it has decided to write a batch, and before its file has that batch. The client may have
@@ -28,12 +32,78 @@ class PauseDuringWriteTest {
     private SimulatedDisk disk = new SimulatedDisk(1);
     private Telemetry telemetry;
     private IngestNode node;
+    private FollowerCursor follower;
 
-    @BeforeEach
-    void pauseInTheSecondWrite() throws IOException {
+    @Test
+    void theWalOfAReplacedProcessLacksTheBatchEvenAfterAPowerCut() throws IOException {
         open();
+        assertThat(send("before", 100)).isEqualTo(NEW);
+        sendIntoAPause("paused", 100);
+        node.fencing().end("replaced");
+
+        disk = disk.afterPowerCut(_ -> false);
+        open();
+
+        assertThat(send("before", 100)).isEqualTo(KNOWN);
+        assertThat(send("paused", 100)).isEqualTo(NEW);
+    }
+
+    /// A backup from the time of the pause can have the group.
+    @Test
+    void noLaterBatchGetsThePositionsOfTheWithdrawnGroup() throws IOException {
+        open();
+        long first = node.wal().durable().bytes();
+        sendIntoAPause("paused", 50_000);
+
+        assertThat(send("later", 100)).isEqualTo(NEW);
+
+        assertThat(node.wal().lastGroup().bytes()).isGreaterThan(first + 50_000);
+    }
+
+    @Test
+    void theWalHasExactlyTheAcknowledgedBatchesAfterRandomPausesAndRestarts() {
+        RandomCases.check(30, seed -> {
+            Random random = new Random(seed);
+            disk = new SimulatedDisk(seed);
+            open();
+            List<String> acknowledged = new ArrayList<>();
+            for (int i = 0; i < 30; i++) {
+                int bytes = 100 + random.nextInt(random.nextBoolean() ? 3_000 : 150_000);
+                boolean isPaused = random.nextBoolean();
+                if (isPaused) {
+                    sendIntoAPause("row " + i, bytes);
+                }
+                if (!isPaused || random.nextBoolean()) {
+                    Outcome outcome = send("row " + i, bytes);
+                    assertThat(outcome).isEqualTo(NEW);
+                    acknowledged.add(String.valueOf(((Outcome.Accepted) outcome).batch()));
+                }
+                restartSometimes(random);
+                assertThat(telemetry.alarms().standing()).isEmpty();
+            }
+
+            List<String> read = new ArrayList<>();
+            for (Frame frame = follower.next(); frame != null; frame = follower.next()) {
+                read.add(frame.id().toString());
+            }
+            assertThat(read).isEqualTo(acknowledged);
+        });
+    }
+
+    private void restartSometimes(Random random) throws IOException {
+        switch (random.nextInt(12)) {
+            case 0 -> node.close();
+            case 1 -> disk = disk.afterKill();
+            case 2 -> disk = disk.afterPowerCut(_ -> random.nextBoolean());
+            default -> {
+                return;
+            }
+        }
+        open();
+    }
+
+    private void sendIntoAPause(String row, int bytes) {
         node.fencing().confirm(clocks.monotonicNanos());
-        assertThat(send("before")).isEqualTo(NEW);
         disk.watch(new SimulatedDisk.Watcher() {
             private boolean hasPaused;
 
@@ -45,46 +115,24 @@ class PauseDuringWriteTest {
                 }
             }
         });
-        assertThat(send("paused")).isInstanceOf(Outcome.Unavailable.class);
-    }
-
-    @Test
-    void theWalOfAReplacedProcessLacksTheBatch() throws IOException {
-        node.fencing().end("replaced");
-        node.close();
-        open();
-
-        assertThat(send("before")).isEqualTo(KNOWN);
-        assertThat(send("paused")).isEqualTo(NEW);
-        assertThat(telemetry.alarms().standing()).isEmpty();
-    }
-
-    @Test
-    void aProcessWithoutASuccessorStoresTheRetry() throws IOException {
+        assertThat(send(row, bytes)).isInstanceOf(Outcome.Unavailable.class);
         node.fencing().confirm(clocks.monotonicNanos());
-
-        assertThat(send("paused")).isEqualTo(NEW);
-
-        disk = disk.afterPowerCut(_ -> false);
-        open();
-        assertThat(send("before")).isEqualTo(KNOWN);
-        assertThat(send("paused")).isEqualTo(KNOWN);
-        assertThat(telemetry.alarms().standing()).isEmpty();
     }
 
     private void open() throws IOException {
         WalConfig wal = new WalConfig(
-                Path.of("/wal"), new NodeId("n1"), 256 << 10, 2 << 20, 0, true, Duration.ofHours(1),
+                Path.of("/wal"), new NodeId("n1"), 256 << 10, 32 << 20, 0, true, Duration.ofHours(1),
                 IngestConfig.MAX_TAIL_BYTES);
         IngestConfig config =
                 new IngestConfig(wal, true, Map.of(), Duration.ofMinutes(5), 1000, Duration.ofHours(1), 1000, 1 << 20);
         telemetry = new Telemetry(clocks, OpenTelemetry.noop());
         node = IngestNode.open(config, disk, clocks, new Random(1), telemetry, () -> 0, () -> {});
+        follower = node.wal().follower("handoff", true);
     }
 
-    private Outcome send(String row) {
+    private Outcome send(String row, int bytes) {
         PendingWalAppend pending =
-                new PendingWalAppend(TestBatches.of(row), clocks.monotonicNanos(), Thread.currentThread());
+                new PendingWalAppend(TestBatches.ofBytes(row, bytes), clocks.monotonicNanos(), Thread.currentThread());
         assertThat(node.offer(pending)).isNull();
         node.writeLoop().step();
         return pending.outcome();
