@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.openwit</groupId>
   <artifactId>openwit</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.12.0</version>
   <packaging>pom</packaging>
   <name>OpenWit</name>
   <description>A durable ingestion pipeline for logs, traces and metrics</description>

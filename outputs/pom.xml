@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.openwit</groupId><artifactId>openwit</artifactId><version>0.12.0-SNAPSHOT</version></parent>
+  <parent><groupId>io.openwit</groupId><artifactId>openwit</artifactId><version>0.12.0</version></parent>
   <artifactId>openwit-outputs</artifactId>
   <description>
     What follows the WAL beside the pipeline: outputs, sampling, counts, cost, restores and the copy of the WAL
